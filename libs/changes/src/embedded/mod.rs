@@ -38,7 +38,7 @@ use writer::Writer;
 
 pub use compaction::Compacted;
 
-/// Disk space that is set aside in a file beside the log, so that the log can open on a full disk.
+/// Disk space that is reserved in a file beside the log, so that the log can open on a full disk.
 const RESERVE_BYTES: usize = 1 << 20;
 
 /// Configuration of the embedded log.

@@ -57,7 +57,7 @@ fn what_takes_too_long_is_left_and_its_text_is_found() {
     assert_eq!(
         found.segments().next().unwrap().entry().unwrap(),
         left.entry,
-        "the file alone says so too"
+        "the entry can be rebuilt from the file"
     );
     let patient = build(folder.path(), "patient", &FILES, Duration::from_secs(3600));
     assert_eq!(waiting(&patient), (0, 0));

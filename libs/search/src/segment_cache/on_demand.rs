@@ -35,7 +35,7 @@ const FILL_PERCENT: u64 = 95;
 /// How long the first searches have the network and the CPU to themselves before a fill starts.
 const FILL_DELAY: Duration = Duration::from_secs(3);
 
-/// Disk space that is set aside for a download until this value is dropped.
+/// Disk space that is reserved for a download until this value is dropped.
 pub(super) struct Reservation<'a>(&'a SegmentCache, u64);
 
 impl Drop for Reservation<'_> {
@@ -45,7 +45,7 @@ impl Drop for Reservation<'_> {
 }
 
 impl SegmentCache {
-    /// Sets space aside for a whole segment. Returns `None` if it does not fit.
+    /// Reserves space for a whole segment. Returns `None` if it does not fit.
     pub(super) fn reserve(&self, entry: &SegmentEntry) -> Option<Reservation<'_>> {
         let limit = self.measure_limit();
         let mut state = self.state.lock();
