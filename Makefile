@@ -92,7 +92,7 @@ lint: precheck deny ## Check formatting, lints, documentation, licences, alerts 
 	tools/cargo.sh clippy --workspace --all-targets -- -D warnings
 	RUSTDOCFLAGS='-D warnings' cargo doc --workspace --no-deps
 	tests/watch/check.sh
-	python3 tests/kubernetes/settings.py docs/configuration.md helm/automatosx/values.schema.json
+	python3 tests/kubernetes/settings.py docs/reference/configuration.md helm/automatosx/values.schema.json
 
 precheck: ## Run the checks that need no compilation: formatting, lock files, and script lints and types
 	@tests/servers/install.sh build

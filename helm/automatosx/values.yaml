@@ -18,7 +18,7 @@ image:
   # -- Names of image pull secrets
   pullSecrets: []
 
-# -- `ax` settings, using the sections and keys in `docs/configuration.md`, such as `{query: {timeout_ms: 5000}}`. `mode:
+# -- `ax` settings, using the sections and keys in `docs/reference/configuration.md`, such as `{query: {timeout_ms: 5000}}`. `mode:
 # cluster` requires `changes.bootstrap`, `coordination.endpoints` and `store.url`. With `coordination.backend: quorum`,
 # neither etcd nor endpoints are needed.
 config: {}
@@ -69,7 +69,7 @@ certificates:
 # -- API keys by name, as printed by `ax keys generate NAME`. Entries contain only hashes. Removing an entry revokes the key.
 keys: {}
 
-# -- Roles and read permissions by name, using the keys in docs/configuration.md, such as `{staff: {groups: [engineering],
+# -- Roles and read permissions by name, using the keys in docs/reference/configuration.md, such as `{staff: {groups: [engineering],
 # repositories: ["**"]}}`. With `signIn`, users can read only the repositories that a grant or a code host allows.
 grants: {}
 
@@ -89,7 +89,7 @@ repositoriesJob:
   backoffLimit: 10
   activeDeadlineSeconds: 600
 
-# -- Code hosts to index repositories from, by name, using the keys in docs/connections.md, such as `{acme: {kind: github,
+# -- Code hosts to index repositories from, by name, using the keys in docs/guides/connections.md, such as `{acme: {kind: github,
 # orgs: [acme], token: {existingSecret: github, key: token}}}`. Removing a connection also removes its repositories.
 connections: {}
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Causes faults in a cluster of real processes, and checks every answer: docs/drills.md. Needs root. It all happens in
+# Causes faults in a cluster of real processes, and checks every answer: docs/guides/drills.md. Needs root. It all happens in
 # new namespaces for network, mounts and processes, so no packet leaves and nothing outlives the run. Logs and
 # repositories stay after a failure.
 #

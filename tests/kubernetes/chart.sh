@@ -52,7 +52,7 @@ manifests() {
 
 # The schema has the settings that the manual has, and ax takes the file that the chart makes of them.
 settings() {
-  python3 "$here/settings.py" "$root/docs/configuration.md" "$chart/values.schema.json"
+  python3 "$here/settings.py" "$root/docs/reference/configuration.md" "$chart/values.schema.json"
   needs helm "${ax:-ax}" || return 0
   local values
   for values in "${cases[@]}"; do

@@ -5,7 +5,7 @@
 set -uo pipefail
 ax=$(realpath "$1")
 source "$(dirname "$0")/tools.sh"
-guides=$(realpath "$(dirname "$0")/../../docs/plugins")
+guides=$(realpath "$(dirname "$0")/../../docs/guides/plugins")
 need_rust || { echo "skipped: the guides to plugins, without Rust's target wasm32-unknown-unknown"; exit 0; }
 work=$(mktemp -d)
 trap 'jobs -p | xargs -r kill; wait; rm -rf "$work"' EXIT

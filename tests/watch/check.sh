@@ -29,7 +29,7 @@ done
 
 # Every metric that a rule or a panel reads is one that the manual has, and so one that the source has.
 for metric in $(grep -ohP '(?<![\w:])(ax|process)_[a-z_]+(?![\w(])' "${alerts[@]}" helm/automatosx/dashboards/*.json | sort -u); do
-  grep -qE "^\| \`($metric|$(sed -E 's/_(bucket|count|sum)$//' <<<"$metric"))\`" docs/metrics.md || fail "there is no metric $metric"
+  grep -qE "^\| \`($metric|$(sed -E 's/_(bucket|count|sum)$//' <<<"$metric"))\`" docs/reference/metrics.md || fail "there is no metric $metric"
 done
 
 hash promtool amtool 2>/dev/null || PATH=$PATH:$(tests/watch/watch.sh install)

@@ -38,7 +38,7 @@ impl Key {
     pub fn refused(why: &str) -> CodedError {
         CodedError::new(Code::TokenNeeded, why)
             .in_field("authorization")
-            .hint("see docs/access.md#api-keys for how to get a key")
+            .hint("see docs/guides/sign-in.md#api-keys for how to get a key")
     }
 
     /// Returns the full key, including the secret, as a client sends it.

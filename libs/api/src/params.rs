@@ -81,7 +81,9 @@ impl Params {
             _ => Err(bad_value(
                 name,
                 text,
-                &format!("an integer of at least {least}, within the limits in docs/api.md"),
+                &format!(
+                    "an integer of at least {least}, within the limits in docs/reference/api.md"
+                ),
             )),
         }
     }

@@ -118,7 +118,7 @@ pub struct MemberBody {
     pub weight: u32,
     /// Whether the member is handing over its work before it exits.
     pub draining: bool,
-    /// Feature level of the member's release. See docs/upgrade.md.
+    /// Feature level of the member's release. See docs/guides/upgrade.md.
     pub level: u32,
     /// The reason why a query node cannot load one of its shards. Empty if it can load them all.
     pub failure: String,

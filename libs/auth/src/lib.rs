@@ -12,7 +12,7 @@
 //! - `libs/http-api` and `libs/web` provide the middleware, routes and pages that call `Gate`.
 //! - `libs/search` restricts searches to the caller's readable repositories.
 //!
-//! See `docs/access.md` for the user documentation.
+//! See `docs/guides/sign-in.md` for the user documentation.
 
 mod accounts;
 mod admin_token;
@@ -210,7 +210,7 @@ impl Gate {
                 Code::AccessConflict,
                 "access control is disabled because `cluster.admin_token` is not set",
             )
-            .hint("see docs/access.md for how to enable it")
+            .hint("see docs/guides/sign-in.md for how to enable it")
         })
     }
 

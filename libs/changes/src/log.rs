@@ -157,7 +157,7 @@ pub enum LogError {
         reason: String,
     },
     /// This process lacks a permission on the stream that its role requires.
-    #[error("a required permission on the change stream is missing (docs/kafka.md): {0}")]
+    #[error("a required permission on the change stream is missing (docs/guides/kafka.md): {0}")]
     Forbidden(String),
     /// The partition does not exist.
     #[error("the stream has {partitions} partitions, so partition {partition} does not exist")]

@@ -135,7 +135,7 @@ fn print_list(answer: &GrantsBody) {
     if !answer.enforced {
         eprintln!(
             "Sign-in is not enabled on this server, so everyone can read every repository. See \
-             docs/access.md."
+             docs/guides/sign-in.md."
         );
     }
 }

@@ -134,7 +134,7 @@ fn access(config: &Config) -> Result<(), CodedError> {
             "cluster.admin_token",
             "the token is too short; sign-in requires at least 20 random characters".to_owned(),
         );
-        return Err(fault.hint("see docs/secure.md#changes for how to generate a token"));
+        return Err(fault.hint("see docs/guides/tls.md#changes for how to generate a token"));
     }
     settings.check()
 }

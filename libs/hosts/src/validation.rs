@@ -21,5 +21,5 @@ pub(crate) fn web_address(key: &str, text: &str) -> Result<Url, CodedError> {
 pub(crate) fn bad(key: &str, message: impl std::fmt::Display) -> CodedError {
     CodedError::new(Code::BadRequest, format!("{key}: {message}"))
         .in_field(key)
-        .hint("see docs/connections.md")
+        .hint("see docs/guides/connections.md")
 }

@@ -1,5 +1,5 @@
 //! The HTTP server of a query node: the API under `/api/v1`, health probes and metrics.
-//! `docs/api.md` is the user reference.
+//! `docs/reference/api.md` is the user reference.
 //!
 //! This crate contains the listener, the handlers, and the middleware for authentication, auditing
 //! and tracing. The web UI (`ax-query-node-web`) and the MCP tools (`ax-query-node-mcp`) depend on
@@ -194,7 +194,7 @@ async fn not_found(uri: http::Uri) -> HttpError {
     let hint = if uri.path().starts_with("/api/v1/repos/") {
         "the repository name must be a single path segment; encode `/` as `%2F`"
     } else {
-        "see docs/api.md for the available routes"
+        "see docs/reference/api.md for the available routes"
     };
     HttpError(fault.hint(hint))
 }

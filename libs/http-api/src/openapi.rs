@@ -45,7 +45,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("path", "string", "File path"),
     ("person", "string", "ID, subject or name of the user"),
     ("plugin", "string", "Plugin name"),
-    ("q", "string", "Search query; see docs/query.md"),
+    ("q", "string", "Search query; see docs/reference/query.md"),
     ("raw", "boolean", "Return only the file contents, as UTF-8 with LF line endings"),
     ("repo", "string", "Full repository name"),
     ("shard", "integer", "Shard number, starting at 0"),

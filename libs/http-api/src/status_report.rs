@@ -38,7 +38,7 @@ pub struct Status {
 /// Returns the message shown while the coordination store is unavailable.
 fn away_now(fault: CodedError) -> String {
     format!(
-        "{fault}: searches still work, but pushes and new registrations are delayed (docs/etcd.md)"
+        "{fault}: searches still work, but pushes and new registrations are delayed (docs/guides/etcd.md)"
     )
 }
 
@@ -58,7 +58,7 @@ fn full() -> String {
     format!(
         "{fault}: searching and indexing still work, but new repositories and restarted \
          processes are blocked. Free up space with `etcdctl defrag --cluster`, then run `etcdctl \
-         alarm disarm` (docs/etcd.md)"
+         alarm disarm` (docs/guides/etcd.md)"
     )
 }
 

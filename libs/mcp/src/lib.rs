@@ -1,5 +1,5 @@
 //! The Model Context Protocol (MCP) server, which offers agents five read-only tools. Query nodes
-//! serve it at `/mcp`, and `ax mcp` serves it over stdio. `docs/agents.md` is the user reference.
+//! serve it at `/mcp`, and `ax mcp` serves it over stdio. `docs/guides/agents.md` is the user reference.
 //!
 //! The server is stateless, so any node can handle any call. Each tool has its own module, which
 //! defines its arguments.

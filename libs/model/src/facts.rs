@@ -20,7 +20,7 @@
 //! - add a query filter, in `libs/query/src/fact_filter.rs` (`libs/query/src/filter.rs` lists the
 //!   other steps for a new filter);
 //! - use it for ranking, in `libs/engine/src/rank/prior.rs`;
-//! - update `docs/api.md`, `docs/query.md` and `docs/webhooks.md`.
+//! - update `docs/reference/api.md`, `docs/reference/query.md` and `docs/guides/webhooks.md`.
 
 use serde::{Deserialize, Serialize};
 

@@ -45,7 +45,7 @@ pub(super) fn paths(named: &[PathBuf], folder: &Path) -> Result<Vec<PathBuf>, Co
     files.sort();
     if files.is_empty() {
         return Err(file_error(&tests)("no fixtures found")
-            .hint("see docs/plugins/README.md for an example"));
+            .hint("see docs/guides/plugins/README.md for an example"));
     }
     Ok(files)
 }

@@ -10,7 +10,7 @@ const RANKER_FUEL_PER_MS: u64 = 4_000_000;
 /// The minimum stack size needed to enter a component.
 const MIN_STACK_BYTES: u64 = 16 << 10;
 
-/// The operator's plugin policy. `docs/configuration.md` describes each key.
+/// The operator's plugin policy. `docs/reference/configuration.md` describes each key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Policy {

@@ -13,11 +13,11 @@
 //!    suggest when there are no results.
 //! 5. `libs/engine/src/search/compile.rs`: define how it selects files. In
 //!    `libs/engine/src/navigate/symbol_query.rs`, define whether symbol search accepts it.
-//! 6. `libs/query/tests/all/parse.rs`, `libs/engine/tests/all/atoms.rs` and `docs/query.md`.
+//! 6. `libs/query/tests/all/parse.rs`, `libs/engine/tests/all/atoms.rs` and `docs/reference/query.md`.
 //!
 //! To add a query-wide setting, add a variant of [`Setting`] with its names and an example in
 //! `libs/query/src/filter.rs`, and its value in `libs/query/src/settings.rs` and
-//! `libs/query/src/output_options.rs`. Then add a test and update `docs/query.md`.
+//! `libs/query/src/output_options.rs`. Then add a test and update `docs/reference/query.md`.
 
 /// The meaning of a `name:` prefix: either a condition on files or a setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

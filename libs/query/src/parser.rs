@@ -8,7 +8,7 @@
 //! pattern     := word | '"' text '"' | "/" regular expression "/"
 //! ```
 //!
-//! See `docs/query.md` for the full grammar and the values of each filter.
+//! See `docs/reference/query.md` for the full grammar and the values of each filter.
 
 use std::ops::Range;
 

@@ -14,7 +14,7 @@ use std::{io::IsTerminal as _, process::ExitCode, sync::Arc};
 pub async fn run(args: ServerArgs) -> ExitCode {
     if std::io::stdin().is_terminal() {
         eprintln!(
-            "ax: waiting for an MCP client on standard input; see docs/agents.md for client \
+            "ax: waiting for an MCP client on standard input; see docs/guides/agents.md for client \
              settings"
         );
     }

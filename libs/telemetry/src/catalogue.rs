@@ -1,9 +1,9 @@
-//! Reads the names and descriptions of all metrics from `docs/metrics.md`, so that each is written
+//! Reads the names and descriptions of all metrics from `docs/reference/metrics.md`, so that each is written
 //! only once.
 
 use std::borrow::Cow;
 
-const PAGE: &str = include_str!("../../../docs/metrics.md");
+const PAGE: &str = include_str!("../../../docs/reference/metrics.md");
 
 /// One row of the metrics table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -141,7 +141,7 @@ async fn show(call: &CallerContext, notice: Markup) -> Result<Response, CodedErr
     if !call.caller.credential.is_browser_credential() {
         let fault =
             CodedError::new(Code::NotFound, "this page is only available to signed-in users");
-        return Err(fault.hint("see docs/access.md to enable sign-in"));
+        return Err(fault.hint("see docs/guides/sign-in.md to enable sign-in"));
     }
     let Json(me) = me(call.clone()).await.map_err(|it| it.0)?;
     let body = html! {

@@ -1,5 +1,5 @@
 //! The web UI. Pages are rendered on the server and work without JavaScript. The scripts in
-//! `assets/` fetch the same HTML to update a page in place. `docs/page.md` is the user guide.
+//! `assets/` fetch the same HTML to update a page in place. `docs/guides/web-ui.md` is the user guide.
 //!
 //! # Adding a page
 //!
@@ -16,7 +16,7 @@
 //!    Policy blocks inline styles and scripts.
 //! 6. Add the URL to `services/query/tests/all/permissions/world.rs` and to `EVERY_PAGE` in
 //!    `tests/browser/page.test.js`. Also add it to `permissions/callers.rs`: to the search pages,
-//!    or with its scope if it needs a higher one. Describe the page in `docs/page.md`.
+//!    or with its scope if it needs a higher one. Describe the page in `docs/guides/web-ui.md`.
 
 mod account;
 mod assets;

@@ -96,7 +96,7 @@ def main() -> None:
         "created": created,
         "licenses": "Apache-2.0",
         "source": SOURCE,
-        "documentation": f"{SOURCE}/blob/main/docs/install.md",
+        "documentation": f"{SOURCE}/blob/main/docs/getting-started/install.md",
     }
     labels = {f"org.opencontainers.image.{key}": value for key, value in about.items() if value}
 

@@ -11,7 +11,7 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 /// The initial jemalloc settings. The `MALLOC_CONF` environment variable overrides them.
 ///
 /// Live heap profiles need sampling from startup: one allocation per 4 MiB is recorded with its
-/// stack (see docs/perf.md for the cost). Freed pages are returned to the system after one second.
+/// stack (see docs/guides/load-testing.md for the cost). Freed pages are returned to the system after one second.
 ///
 /// Setting `JEMALLOC_SYS_WITH_MALLOC_CONF` in `.cargo/config.toml` is not an alternative, because
 /// `cargo install --git` does not read that file.

@@ -39,21 +39,21 @@ pub enum Command {
     /// `ax symbols '/^spin_.*/'`. Exit status: 0 matches found, 1 no matches, 2 error.
     Symbols(SymbolsArgs),
     /// Expose a server's tools to an agent, using MCP over standard input and output. See
-    /// docs/agents.md.
+    /// docs/guides/agents.md.
     Mcp(ServerArgs),
     /// List, add, remove and inspect repositories.
     Repos(ReposArgs),
-    /// Index entire organisations from code hosts. See docs/connections.md.
+    /// Index entire organisations from code hosts. See docs/guides/connections.md.
     Connections(ConnectionsArgs),
     /// Show the cluster status: members, shards, lag, imports, quarantined changes and storage.
     Status(StatusArgs),
     /// Rebuild shards.
     Shards(ShardsArgs),
-    /// Create, list, copy, verify, delete and schedule snapshots. See docs/backup.md.
+    /// Create, list, copy, verify, delete and schedule snapshots. See docs/guides/backup.md.
     Snapshot(SnapshotArgs),
     /// Restore a snapshot or a point in time, in the running cluster or into another store.
     Restore(RestoreCommand),
-    /// Erase a leaked secret from the whole cluster. Exit status: 0 complete, 1 copies remain, 2 error. See docs/purge.md.
+    /// Erase a leaked secret from the whole cluster. Exit status: 0 complete, 1 copies remain, 2 error. See docs/guides/purge.md.
     Purge(PurgeArgs),
     /// Reindex without downtime, for example to add shards: build a new generation and switch to
     /// it.
@@ -61,7 +61,7 @@ pub enum Command {
     /// Tell a process to hand over its work and exit, and wait until it has done so.
     Drain(DrainArgs),
     /// Test failover: take down a redundant process and report the effect on searches. See
-    /// docs/drills.md.
+    /// docs/guides/drills.md.
     Drill(DrillArgs),
     /// Run a standalone server, with all roles in one process and embedded backends.
     Serve(ServeArgs),
@@ -74,12 +74,12 @@ pub enum Command {
     /// Run the query role, which serves searches over HTTP and gRPC. Use `ax query explain QUERY`
     /// to see how a query is executed.
     Query(QueryArgs),
-    /// Run and compare benchmarks, replay queries and profile servers. See docs/perf.md.
+    /// Run and compare benchmarks, replay queries and profile servers. See docs/guides/load-testing.md.
     Perf(PerfArgs),
     /// Test a new release by mirroring a share of real queries to a node that runs it. Exit status:
     /// 0 no differences, 1 differences found, 2 error.
     Shadow(ShadowArgs),
-    /// Show and change the members of the coordinator quorum. See docs/quorum.md.
+    /// Show and change the members of the coordinator quorum. See docs/guides/quorum.md.
     Quorum(QuorumArgs),
     /// Validate or show the configuration.
     Config(ConfigArgs),
@@ -89,13 +89,13 @@ pub enum Command {
     Logout(ServerArgs),
     /// Show your identity and permissions on a server.
     Whoami(WhoamiArgs),
-    /// Create, list and revoke API keys. See docs/access.md.
+    /// Create, list and revoke API keys. See docs/guides/sign-in.md.
     Keys(KeysArgs),
-    /// Grant roles and repository access to users. See docs/permissions.md.
+    /// Grant roles and repository access to users. See docs/guides/permissions.md.
     Grants(GrantsArgs),
     /// List users, show their permissions, and sign them out.
     People(PeopleArgs),
-    /// Develop, test, publish and install plugins. See docs/plugins/README.md.
+    /// Develop, test, publish and install plugins. See docs/guides/plugins/README.md.
     Plugin(PluginArgs),
     /// Run a plugin command: `ax x count-by repo deprecated`.
     X(CommandArgs),

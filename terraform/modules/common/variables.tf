@@ -27,7 +27,7 @@ variable "etcd_endpoints" {
 }
 
 variable "store" {
-  description = "Settings of the object store, by the keys of `[store]` in docs/configuration.md."
+  description = "Settings of the object store, by the keys of `[store]` in docs/reference/configuration.md."
   type        = map(string)
   default     = {}
 }

@@ -63,7 +63,7 @@ resource "confluent_api_key" "this" {
 }
 
 # `ax` would make the topic itself, but with settings that nobody may choose in Confluent Cloud. These are the others,
-# as in docs/kafka.md.
+# as in docs/guides/kafka.md.
 resource "confluent_kafka_topic" "changes" {
   topic_name       = var.topic
   partitions_count = var.shards

@@ -18,14 +18,14 @@ struct Row {
     role: String,
 }
 
-/// `docs/metrics.md`, by the metrics' names.
+/// `docs/reference/metrics.md`, by the metrics' names.
 #[derive(Debug)]
 pub struct Page(BTreeMap<String, Row>);
 
 impl Page {
     /// Reads the page.
     pub fn read() -> anyhow::Result<Self> {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/metrics.md");
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/metrics.md");
         let text = fs::read_to_string(path)?;
         let rows = text.lines().filter_map(row).collect::<BTreeMap<_, _>>();
         ensure!(!rows.is_empty(), "the page has no rows");

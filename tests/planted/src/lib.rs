@@ -1,7 +1,7 @@
 //! Switches that break the protocol on purpose, to show that the simulation detects such bugs.
 //!
 //! The product does not use this crate. `build.sh` applies the files in `patches/` to a copy of the
-//! sources, and those patches add the calls to [`bug`]. `docs/simulation.md` lists the bugs.
+//! sources, and those patches add the calls to [`bug`]. `docs/internals/simulation.md` lists the bugs.
 
 use std::sync::OnceLock;
 

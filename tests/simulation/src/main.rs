@@ -1,6 +1,6 @@
 //! Runs the real roles of a cluster under faults, on simulated time, threads and services, all drawn from one seed.
 //! [`scenario`] is one run, [`kernel`] makes it repeatable, [`invariants`] judges it, and [`runner`] runs many.
-//! docs/simulation.md says what is left to tests with real processes.
+//! docs/internals/simulation.md says what is left to tests with real processes.
 #![allow(clippy::print_stdout)] // traces and tables are what this program is for
 
 mod backends;

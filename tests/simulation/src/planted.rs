@@ -1,11 +1,11 @@
-//! Shows that the simulation finds bugs. The table in docs/simulation.md is their only list.
+//! Shows that the simulation finds bugs. The table in docs/internals/simulation.md is their only list.
 
 use crate::{runner, scenario::Seed, trace};
 use anyhow::{Context, Result, ensure};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::OnceLock};
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/simulation.md");
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/internals/simulation.md");
 
 /// What each bug does, by its name.
 type Bugs = BTreeMap<String, String>;
@@ -76,7 +76,7 @@ fn bugs(only: &[String], damage: bool) -> Result<Bugs> {
     for name in only {
         ensure!(
             bugs.contains_key(name),
-            "docs/simulation.md has no bug `{name}` for this scenario"
+            "docs/internals/simulation.md has no bug `{name}` for this scenario"
         );
     }
     bugs.retain(|name, _| only.is_empty() || only.contains(name));

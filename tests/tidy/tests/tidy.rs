@@ -105,7 +105,8 @@ fn every_error_is_catalogued() {
 #[test]
 fn every_metric_is_documented() {
     check(|tree| {
-        let page = tree.file("docs/metrics.md").expect("docs/metrics.md is there");
+        let page =
+            tree.file("docs/reference/metrics.md").expect("docs/reference/metrics.md is there");
         metrics_are_documented(&tree.files, page)
     });
 }

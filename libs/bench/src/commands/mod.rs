@@ -37,7 +37,7 @@ pub struct PerfArgs {
 /// The subcommands of `ax perf`.
 #[derive(Debug, Subcommand)]
 pub enum PerfAction {
-    /// Measure a server's latency, throughput, CPU and memory under a workload. See docs/perf.md.
+    /// Measure a server's latency, throughput, CPU and memory under a workload. See docs/guides/load-testing.md.
     Run(run::RunArgs),
     /// Compare two results of `run`. Exit status: 0 no regression, 1 regression, 2 inconclusive or
     /// invalid input.
@@ -51,7 +51,7 @@ pub enum PerfAction {
     Push(push::PushArgs),
     /// Profile a running node and write a flame graph.
     Inspect(inspect::InspectArgs),
-    /// Measure ranking quality and tune the ranking parameters. See docs/relevance.md.
+    /// Measure ranking quality and tune the ranking parameters. See docs/internals/relevance.md.
     Relevance(relevance::RelevanceArgs),
 }
 

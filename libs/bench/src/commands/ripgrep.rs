@@ -66,7 +66,7 @@ async fn count(folder: &Path, class: &Class, pattern: &str) -> Result<u64, PerfE
     }
 }
 
-/// Checks whether a pattern can match a newline, following the rule in docs/query.md.
+/// Checks whether a pattern can match a newline, following the rule in docs/reference/query.md.
 fn crosses_lines(pattern: &str) -> bool {
     ["\\n", "\n", "(?s", "[\\s\\S]"].iter().any(|part| pattern.contains(part))
 }

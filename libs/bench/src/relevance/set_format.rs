@@ -128,7 +128,7 @@ fn grade(field: &str, digits: &str) -> Result<u8, String> {
 fn malformed(name: &str, line: usize, what: String) -> CodedError {
     CodedError::new(Code::JudgedSetMalformed, format!("{name}, line {line}: {what}"))
         .in_field(name.to_owned())
-        .hint("see docs/relevance.md for the format")
+        .hint("see docs/internals/relevance.md for the format")
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! All workloads of this repository can be read on any machine, and docs/perf.md names each of them.
+//! All workloads of this repository can be read on any machine, and docs/guides/load-testing.md names each of them.
 
 use ax_bench::perf::workload::{Pace, Source, Target, read};
 use std::{fs, path::Path};
@@ -7,7 +7,7 @@ use std::{fs, path::Path};
 fn every_workload_that_ships_is_whole() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let folder = root.join("tests/bench/workloads");
-    let page = fs::read_to_string(root.join("docs/perf.md")).unwrap();
+    let page = fs::read_to_string(root.join("docs/guides/load-testing.md")).unwrap();
     let settings = ["corpus.path=/some/text".parse().unwrap()];
     let mut names = Vec::new();
     for entry in fs::read_dir(&folder).unwrap() {
@@ -23,7 +23,10 @@ fn every_workload_that_ships_is_whole() {
         let running = ["corpus.path=/some/text", "target.serve=false", "target.url=http://a"];
         let running = read(&name, &text, &running.map(|it| it.parse().unwrap())).unwrap();
         assert_eq!(running.target, Target::Running { url: "http://a".into() }, "{name}");
-        assert!(page.contains(&format!("`{name}`")), "docs/perf.md does not name {name}");
+        assert!(
+            page.contains(&format!("`{name}`")),
+            "docs/guides/load-testing.md does not name {name}"
+        );
         for class in &workload.classes {
             if let Source::File(file) = &class.source {
                 assert!(folder.join(file).is_file(), "{name}: {} is missing", file.display());
@@ -46,7 +49,7 @@ fn every_workload_that_ships_is_whole() {
 fn every_load_test_is_an_open_loop_with_thresholds() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let text = |path: &str| fs::read_to_string(root.join(path)).unwrap();
-    let (page, people) = (text("docs/perf.md"), text("loadtests/people.toml"));
+    let (page, people) = (text("docs/guides/load-testing.md"), text("loadtests/people.toml"));
     let settings = ["target.url=http://127.0.0.1:7080".parse().unwrap()];
     let files = fs::read_dir(root.join("loadtests")).unwrap();
     let files: Vec<_> =
@@ -63,6 +66,9 @@ fn every_load_test_is_an_open_loop_with_thresholds() {
             workload.thresholds.p95.is_some() && workload.thresholds.errors.is_some(),
             "{name}"
         );
-        assert!(page.contains(&format!("`{name}`")), "docs/perf.md does not name {name}");
+        assert!(
+            page.contains(&format!("`{name}`")),
+            "docs/guides/load-testing.md does not name {name}"
+        );
     }
 }

@@ -26,7 +26,7 @@ async fn warning(
         return Ok(Some(format!(
             "changes are acknowledged once a single broker has them, so they can be lost if that \
              broker fails. Set `min.insync.replicas` to 2 for topic `{}` with `kafka-configs.sh` \
-             (docs/kafka.md)",
+             (docs/guides/kafka.md)",
             config.topic
         )));
     }
@@ -37,7 +37,7 @@ async fn warning(
     };
     Ok(Some(format!(
         "changes are stored on only {copies} of {num_brokers} brokers: {risk}. Increase the \
-         replication factor of topic `{}` with `kafka-reassign-partitions.sh` (docs/kafka.md)",
+         replication factor of topic `{}` with `kafka-reassign-partitions.sh` (docs/guides/kafka.md)",
         config.topic
     )))
 }

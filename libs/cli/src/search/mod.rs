@@ -12,7 +12,7 @@ use std::process::ExitCode;
 /// Arguments of `ax search`.
 #[derive(Debug, Args)]
 pub struct SearchArgs {
-    /// Search query (see docs/query.md). Multiple arguments are joined with spaces. If a query word
+    /// Search query (see docs/reference/query.md). Multiple arguments are joined with spaces. If a query word
     /// looks like one of the flags below, put `--` before the query.
     #[arg(required = true)]
     pub query: Vec<String>,
@@ -130,7 +130,7 @@ fn request<'a>(api: &'a Client, args: &SearchArgs, query: &str) -> Request<'a, (
         .query_opt("limit", args.limit)
         .query_opt("all", args.all.then_some(true))
         .query_opt("count", args.count.then_some(true))
-        // This is the server's maximum for one file (docs/api.md).
+        // This is the server's maximum for one file (docs/reference/api.md).
         .query_opt("lines", args.lines.or(args.all.then_some(100_000)))
         .query_opt("max_lines", args.max_lines)
         .query_opt("context", args.context)

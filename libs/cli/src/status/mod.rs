@@ -226,7 +226,7 @@ fn nearly_full(usage: &UsageBody) -> Option<String> {
     (percent >= WARN_AT_PERCENT).then(|| {
         format!(
             "etcd is {percent}% full{of}: free space with `etcdctl defrag --cluster` (see \
-             docs/etcd.md)"
+             docs/guides/etcd.md)"
         )
     })
 }

@@ -198,7 +198,7 @@ fn plaintext_api_key_is_not_echoed_in_the_error() {
 
 /// Returns each `section.key` in the reference page, with its default as TOML.
 fn documented() -> Vec<(String, String)> {
-    let page = include_str!("../../../../docs/configuration.md");
+    let page = include_str!("../../../../docs/reference/configuration.md");
     let rows = page.lines().filter_map(|line| line.strip_prefix("| `"));
     let cells = |row: &str| {
         let cells: Vec<&str> = row.split(" | ").collect();
@@ -227,5 +227,8 @@ fn docs_list_exactly_the_known_keys_and_defaults() {
     let mut documented = documented();
     keys.sort();
     documented.sort();
-    assert_eq!(documented, keys, "docs/configuration.md on the left, the code on the right");
+    assert_eq!(
+        documented, keys,
+        "docs/reference/configuration.md on the left, the code on the right"
+    );
 }

@@ -199,7 +199,7 @@ async fn namespaces_do_not_see_each_other() {
     assert_eq!((events.len(), events[0].key(), events[0].revision()), (1, "k", at));
 }
 
-/// With the commands that `ax status` and docs/etcd.md name.
+/// With the commands that `ax status` and docs/guides/etcd.md name.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_etcd_says_so_and_takes_writes_again_once_there_is_room() {
     let server = Etcd::start_small(16 << 20).await.unwrap();

@@ -1,4 +1,4 @@
-//! Plans which segments to merge, as a pure function of their sizes. `docs/compaction.md` describes
+//! Plans which segments to merge, as a pure function of their sizes. `docs/internals/compaction.md` describes
 //! the costs, and a simulation checks them.
 //!
 //! Goals, in order of priority:

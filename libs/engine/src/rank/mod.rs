@@ -1,4 +1,4 @@
-//! Ranks matching files by relevance. See docs/ranking.md for the full formula and its sources.
+//! Ranks matching files by relevance. See docs/concepts/ranking.md for the full formula and its sources.
 //!
 //! A file's score is a sum of weighted signals. Reading file contents is expensive, so the score is
 //! computed in two phases:
@@ -30,7 +30,7 @@
 //! # Adding a signal
 //!
 //! 1. Add its weight to the `parameters!` table in `types/ranking_parameters.rs`.
-//! 2. Add the same row to the parameter table in docs/ranking.md, and update the formula there. A
+//! 2. Add the same row to the parameter table in docs/concepts/ranking.md, and update the formula there. A
 //!    unit test checks that the two tables match.
 //! 3. Compute the signal, and keep it bounded so that scores are comparable across shards. Use
 //!    `prior.rs` for file or repository metadata, `Ranking::score` for other index data, or

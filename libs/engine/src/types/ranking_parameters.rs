@@ -40,7 +40,7 @@ pub enum ParameterError {
 
 macro_rules! parameters {
     ($($name:ident: $kind:ident = $default:literal, $min:literal to $max:literal, $about:literal;)*) => {
-        /// The ranking parameters; see docs/ranking.md for the formula. A weight of 0 turns its
+        /// The ranking parameters; see docs/concepts/ranking.md for the formula. A weight of 0 turns its
         /// signal off.
         #[derive(Debug, Clone, PartialEq)]
         pub struct RankingParameters {
@@ -149,10 +149,10 @@ mod tests {
 
     #[test]
     fn the_documentation_has_every_parameter_as_it_is() {
-        let page = include_str!("../../../../docs/ranking.md");
+        let page = include_str!("../../../../docs/concepts/ranking.md");
         for Parameter { name, default, min, max, about, .. } in RankingParameters::ALL {
             let row = format!("| `{name}` | {default} | {min} | {max} | {about} |");
-            assert!(page.contains(&row), "docs/ranking.md lacks: {row}");
+            assert!(page.contains(&row), "docs/concepts/ranking.md lacks: {row}");
         }
         let is_row = |line: &&str| line.starts_with("| `") && line.matches(" | ").count() == 4;
         let rows = page.lines().filter(is_row).count();

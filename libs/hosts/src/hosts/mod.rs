@@ -3,7 +3,7 @@
 //!
 //! To add a host, implement [`Host`] in a new file here, and register it in [`KINDS`] and
 //! [`by_kind`]. Then add it to the mock in `tests/e2e/tests/all/connections`, to
-//! `docs/connections.md` and to `helm/automatosx/values.schema.json`.
+//! `docs/guides/connections.md` and to `helm/automatosx/values.schema.json`.
 
 mod azure;
 mod bitbucket;

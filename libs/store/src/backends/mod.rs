@@ -18,7 +18,7 @@
 //!    `tests/harness/tests/all/`.
 //! 9. `libs/store/tests/all/contract/`: add a store on this server to `places.rs`, and a module to
 //!    the macro in `mod.rs`, which runs the same tests on every backend.
-//! 10. `docs/configuration.md`: document the keys, the URL, and the permissions that each role
+//! 10. `docs/reference/configuration.md`: document the keys, the URL, and the permissions that each role
 //!     needs. A test checks the keys.
 
 mod azure;

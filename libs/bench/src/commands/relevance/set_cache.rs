@@ -75,7 +75,8 @@ pub fn sets(corpus: &Corpus, draw: Draw) -> Result<Vec<(JudgedSet, PathBuf)>> {
     let drawn = draw_all(corpus, draw)?;
     for set in &drawn {
         let note =
-            "each line has a query, a tab and the expected file; see docs/relevance.md".to_owned();
+            "each line has a query, a tab and the expected file; see docs/internals/relevance.md"
+                .to_owned();
         write(&place(&set.name), print(set, &[origin.clone(), note]).as_bytes())?;
     }
     Ok(drawn.into_iter().map(|set| (place(&set.name), set)).map(|(at, set)| (set, at)).collect())

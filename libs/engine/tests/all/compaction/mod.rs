@@ -1,4 +1,4 @@
-//! Checks the cost model of `docs/compaction.md` with the real policy: simulates large shards and thousands of batches
+//! Checks the cost model of `docs/internals/compaction.md` with the real policy: simulates large shards and thousands of batches
 //! from a seed, and checks the model's bounds after each batch.
 
 mod simulated_shard;

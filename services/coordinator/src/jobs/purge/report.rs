@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 /// coordination store value.
 pub(super) const MAX_LISTED: usize = 100;
 
-/// Locations that a purge cannot check. `docs/purge.md` explains each entry.
+/// Locations that a purge cannot check. `docs/guides/purge.md` explains each entry.
 const OUT_OF_REACH: [&str; 6] = [
     "The code host, its forks, and clones that people have made.",
     "Copies of snapshots in other stores.",

@@ -22,7 +22,7 @@ pub fn listed(config: Config) -> OpenStore {
     Arc::new(move |url| {
         let found = find(&config.store.others, url).ok_or_else(|| {
             CodedError::new(Code::BadRequest, format!("`{url}` is not listed in `store.others`"))
-                .hint("add it to `store.others` on every node (see docs/backup.md#another-store)")
+                .hint("add it to `store.others` on every node (see docs/guides/backup.md#another-store)")
         })?;
         open(config.clone(), &found)
     })

@@ -1,5 +1,5 @@
 {{- /*
-Members find one another by the names of their pods. One that lost its volume cannot come back by itself: docs/etcd.md
+Members find one another by the names of their pods. One that lost its volume cannot come back by itself: docs/guides/etcd.md
 says what to do.
 */}}
 {{- $name := .Release.Name }}

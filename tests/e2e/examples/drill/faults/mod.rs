@@ -1,4 +1,4 @@
-//! Causes faults in rounds while clients push and search, and checks every answer. docs/drills.md has the method.
+//! Causes faults in rounds while clients push and search, and checks every answer. docs/guides/drills.md has the method.
 //!
 //! All but the proxies run in one task, so they share their state without locks.
 

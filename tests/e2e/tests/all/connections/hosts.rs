@@ -91,7 +91,7 @@ async fn each_exclusion_wins_and_is_named_or_is_refused() {
             );
         }
     }
-    assert_eq!(num_refused, 10, "as in the table of docs/connections.md");
+    assert_eq!(num_refused, 10, "as in the table of docs/guides/connections.md");
 }
 
 #[tokio::test]

@@ -10,7 +10,7 @@ pub fn documented() -> anyhow::Result<BTreeSet<String>> {
     let docs = releases_folder().join("../../docs");
     let mut names = BTreeSet::new();
     for (file, pattern) in
-        [("metrics.md", r"\bax_[a-z0-9_]+"), ("errors.md", r"\bAX-[A-Z][0-9]{3}\b")]
+        [("reference/metrics.md", r"\bax_[a-z0-9_]+"), ("errors.md", r"\bAX-[A-Z][0-9]{3}\b")]
     {
         let text = fs::read_to_string(docs.join(file))?;
         names.extend(Regex::new(pattern)?.find_iter(&text).map(|name| name.as_str().to_owned()));
