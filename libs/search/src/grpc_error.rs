@@ -8,31 +8,35 @@ use tonic::{Code as Grpc, Status};
 
 /// Converts a `CodedError` to a gRPC status.
 pub fn to_status(fault: &CodedError) -> Status {
-    let detail = pb::Fault {
+    let details = to_message(fault).encode_to_vec().into();
+    Status::with_details(grpc_code(fault.code), fault.message.clone(), details)
+}
+
+pub(crate) fn to_message(fault: &CodedError) -> pb::Fault {
+    pb::Fault {
         code: fault.code.as_str().to_owned(),
         message: fault.message.clone(),
         field: fault.field.clone(),
         span: fault.span.map(|(start, end)| pb::Span { start: to_u32(start), end: to_u32(end) }),
         hint: fault.hint.clone(),
-    };
-    let details = detail.encode_to_vec().into();
-    Status::with_details(grpc_code(fault.code), fault.message.clone(), details)
+    }
 }
 
 /// Extracts the `CodedError` from a status. Returns `None` if the status came from the transport or a
 /// third-party server.
 pub fn from_status(status: &Status) -> Option<CodedError> {
-    if status.details().is_empty() {
-        return None;
-    }
-    let detail = pb::Fault::decode(status.details()).ok()?;
-    let code = *Code::ALL.iter().find(|code| code.as_str() == detail.code)?;
+    from_message(&pb::Fault::decode(status.details()).ok()?)
+}
+
+/// Returns `None` if the error code is unknown.
+pub(crate) fn from_message(fault: &pb::Fault) -> Option<CodedError> {
+    let code = *Code::ALL.iter().find(|code| code.as_str() == fault.code)?;
     Some(CodedError {
         code,
-        message: detail.message,
-        field: detail.field,
-        span: detail.span.map(|span| (span.start as usize, span.end as usize)),
-        hint: detail.hint,
+        message: fault.message.clone(),
+        field: fault.field.clone(),
+        span: fault.span.map(|span| (span.start as usize, span.end as usize)),
+        hint: fault.hint.clone(),
     })
 }
 
@@ -91,6 +95,12 @@ impl LeafError {
     /// its deadline has expired.
     pub fn is_final(&self) -> bool {
         !self.unreachable && is_final(self.fault.code)
+    }
+
+    /// Returns the error for a response that ended before its summary.
+    pub(crate) fn ended_early(node: &str) -> Self {
+        let message = format!("the response from node {node} ended without a summary");
+        Self { fault: CodedError::new(Code::ShardUnavailable, message), unreachable: true }
     }
 
     /// Converts the status of a failed gRPC call to `node`.

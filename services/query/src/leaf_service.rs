@@ -4,7 +4,7 @@ use crate::generations::OpenGenerations;
 use ax_api::GENERATION_HEADER;
 use ax_proto::search::{
     FileRequest, FileResponse, LeafEvent, LeafRequest, ListRequest, ListResponse, NavigateRequest,
-    NavigateResponse, Readable, leaf_event::Event, leaf_server,
+    NavigateResponse, Readable, ShardPart, ShardsRequest, leaf_event::Event, leaf_server,
 };
 use ax_query_node_auth::Gate;
 use ax_query_node_search::{
@@ -49,6 +49,7 @@ fn reply_events(reply: ShardReply) -> impl Stream<Item = Result<LeafEvent, Statu
 #[tonic::async_trait]
 impl leaf_server::Leaf for LeafService {
     type SearchShardStream = Pin<Box<dyn Stream<Item = Result<LeafEvent, Status>> + Send>>;
+    type SearchShardsStream = Pin<Box<dyn Stream<Item = Result<ShardPart, Status>> + Send>>;
 
     /// When the caller disconnects, tonic drops this future, which cancels the search.
     async fn search_shard(
@@ -61,6 +62,15 @@ impl leaf_server::Leaf for LeafService {
         let search = leaf.search_shard(request.into_inner());
         let reply = search.instrument(span).await.map_err(|fault| to_status(&fault))?;
         Ok(Response::new(Box::pin(reply_events(reply))))
+    }
+
+    async fn search_shards(
+        &self,
+        request: Request<ShardsRequest>,
+    ) -> Result<Response<Self::SearchShardsStream>, Status> {
+        let (leaf, span) = (self.leaf(&request)?, grpc_span(&request, "leaf_search"));
+        let parts = leaf.search_shards(request.into_inner().requests, &span);
+        Ok(Response::new(Box::pin(parts.map_err(|fault| to_status(&fault))?.map(Ok))))
     }
 
     async fn list_shard(

@@ -15,10 +15,7 @@ use crate::{
     util::bit_set::BitSet,
 };
 use ax_model::{DocKey, RepoName, RepositoryInfo};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 /// Segments that are searched together, oldest first. Immutable, and cheap to clone.
 #[derive(Debug, Clone, Default)]
@@ -73,19 +70,31 @@ impl Snapshot {
 
     /// Returns the record of every repository that has not been deleted, sorted by name.
     pub fn repositories(&self) -> Vec<RepositoryInfo> {
-        let mut found = BTreeMap::new();
+        self.repositories_named(|_| true).cloned().collect()
+    }
+
+    /// Like [`Self::repositories`], but only for the names that `is_wanted` accepts, and without
+    /// copying the records.
+    pub fn repositories_named(
+        &self,
+        is_wanted: impl Fn(&str) -> bool,
+    ) -> impl Iterator<Item = &RepositoryInfo> {
+        let mut found = Vec::new();
         let mut deleted = BTreeSet::new();
         for part in self.parts.iter().rev() {
             let is_visible = |at| part.mask.as_ref().is_none_or(|mask| mask.records.has(at));
             let records = (0..).zip(&part.segment.repositories);
             for (_, info) in records.filter(|(at, info)| !info.is_copy && is_visible(*at)) {
-                if !deleted.contains(info.name.as_str()) && !found.contains_key(&info.name) {
-                    found.insert(info.name.clone(), info.clone());
+                if is_wanted(info.name.as_str()) && !deleted.contains(info.name.as_str()) {
+                    found.push(info);
                 }
             }
             deleted.extend(part.segment.deleted_repositories());
         }
-        found.into_values().collect()
+        // The sort is stable, so the newest record of each repository stays first.
+        found.sort_by(|a, b| a.name.cmp(&b.name));
+        found.dedup_by(|a, b| a.name == b.name);
+        found.into_iter()
     }
 
     /// Lists up to `limit` files in `repo` that have no indexed text, in path order starting after

@@ -1,8 +1,10 @@
 //! The leaf, which searches individual shards that are open on this node.
 
 mod admission;
+mod batch;
 pub mod convert;
 mod explain;
+mod listing;
 mod masks;
 mod navigate;
 mod paths;
@@ -19,9 +21,7 @@ use crate::{
 };
 use async_trait::async_trait;
 use ax_access::Readable;
-use ax_engine::{
-    EngineError, GroupBy, LongSearchCallback, SearchOptions, SkippedDoc, Snapshot, Stop,
-};
+use ax_engine::{EngineError, GroupBy, LongSearchCallback, SearchOptions, Snapshot, Stop};
 use ax_model::{Code, CodedError, DocKey, Offset, RepoName, ShardId};
 use ax_proto::search::{
     FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateResponse,
@@ -223,9 +223,16 @@ impl Leaf {
             0 => DEFAULT_LIST,
             limit => limit,
         };
-        let work = move |snapshot: &Snapshot, _: &Stop| match request.skipped {
-            true => list_skipped(snapshot, &request, limit),
-            false => list_repositories(snapshot, &request, limit),
+        let query = match request.unindexed_branches_query.as_str() {
+            "" => None,
+            text => Some(query_parsing::parse(text, Instant::now() + DEFAULT_TIMEOUT).await?),
+        };
+        let work = move |snapshot: &Snapshot, _: &Stop| {
+            if request.skipped {
+                listing::skipped(snapshot, &request, limit)
+            } else {
+                Ok(listing::repositories(snapshot, &request, query.as_deref(), limit))
+            }
         };
         let done = self.run_engine(&view, &readable, None, None, work).await?;
         let (list, of_set) = done.map_err(|error| engine_fault(&error))?;
@@ -302,49 +309,6 @@ struct CancelOnDrop(Arc<AtomicBool>);
 impl Drop for CancelOnDrop {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Relaxed);
-    }
-}
-
-fn list_repositories(
-    snapshot: &Snapshot,
-    request: &ListRequest,
-    limit: usize,
-) -> Result<ListResponse, EngineError> {
-    let mut found = snapshot.repositories();
-    found.retain(|info| {
-        let name = info.name.as_str();
-        (request.repo.is_empty() || name == request.repo) && name > request.after.as_str()
-    });
-    found.sort_by(|a, b| a.name.cmp(&b.name));
-    let more = found.len() > limit;
-    found.truncate(limit);
-    let repositories = found.iter().map(convert::repository).collect();
-    Ok(ListResponse { repositories, more, ..Default::default() })
-}
-
-fn list_skipped(
-    snapshot: &Snapshot,
-    request: &ListRequest,
-    limit: usize,
-) -> Result<ListResponse, EngineError> {
-    let Ok(repo) = RepoName::new(request.repo.as_str()) else {
-        return Ok(ListResponse::default()); // an invalid name matches nothing
-    };
-    let (mut found, more) = snapshot.skipped(&repo, &request.after, limit)?;
-    if more {
-        drop_last_path(&mut found);
-    }
-    let skipped = found.into_iter().map(convert::skipped).collect();
-    Ok(ListResponse { skipped, more, ..Default::default() })
-}
-
-/// Removes the last path from a truncated page. The next page starts after the last returned path,
-/// so it would skip that path's remaining versions. A page with only one path is left unchanged.
-fn drop_last_path(page: &mut Vec<SkippedDoc>) {
-    if let Some(last) = page.last().map(|doc| doc.path.clone())
-        && page.first().is_some_and(|first| first.path != last)
-    {
-        page.retain(|doc| doc.path != last);
     }
 }
 

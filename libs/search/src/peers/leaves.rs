@@ -1,6 +1,6 @@
 //! The interface that a root uses to call leaves, and its gRPC implementation.
 
-use super::Peer;
+use super::{Batcher, Peer, batch::Callers};
 use crate::grpc_error::LeafError;
 use async_trait::async_trait;
 use ax_api::GENERATION_HEADER;
@@ -12,6 +12,7 @@ use ax_proto::search::{
 };
 use ax_query::Query;
 use ax_tls::{PeerCertificates, TlsStream};
+use futures::TryFutureExt;
 use http::Uri;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
@@ -48,6 +49,8 @@ pub struct ShardSearch {
     pub text: Arc<str>,
     /// The remaining parameters. The `query` field is empty.
     pub request: LeafRequest,
+    /// Combines this request with others for the same node. If `None`, it is sent on its own.
+    pub batcher: Option<Batcher>,
 }
 
 impl ShardSearch {
@@ -205,10 +208,25 @@ impl Leaves for GrpcLeaves {
         max_bytes: usize,
     ) -> Result<ShardReply, LeafError> {
         let request_id = search.request.request_id.clone();
-        let request = self.outgoing(search.into_message(), &request_id, deadline);
+        let (batcher, mut client) = (search.batcher.clone(), self.client(peer)?);
+        let message = search.into_message();
+        if let Some(batcher) = batcher {
+            let send = |requests, callers: Callers| {
+                let request = self.outgoing(requests, &request_id, deadline);
+                let (mut client, node) = (client.clone(), peer.id.clone());
+                // The call outlives this future if another replica responds first for this shard.
+                tokio::spawn(async move {
+                    let parts = client.search_shards(request).map_ok(tonic::Response::into_inner);
+                    callers.receive(&node, std::pin::pin!(parts.try_flatten_stream())).await;
+                });
+            };
+            if let Some(outcome) = batcher.search(&peer.grpc, &message, max_bytes, send).await {
+                return outcome;
+            }
+        }
+        let request = self.outgoing(message, &request_id, deadline);
         let of_peer = |status: Status| LeafError::from_status(&status, &peer.id);
-        let mut events =
-            self.client(peer)?.search_shard(request).await.map_err(of_peer)?.into_inner();
+        let mut events = client.search_shard(request).await.map_err(of_peer)?.into_inner();
         let mut reply = ReplyBuilder::new(max_bytes);
         while let Some(event) = events.message().await.map_err(of_peer)? {
             match event.event {
@@ -217,11 +235,7 @@ impl Leaves for GrpcLeaves {
                 None => {} // unknown event type from a newer release
             }
         }
-        let message = format!("the response from node {} ended without a summary", peer.id);
-        Err(LeafError {
-            fault: CodedError::new(Code::ShardUnavailable, message),
-            unreachable: true,
-        })
+        Err(LeafError::ended_early(&peer.id))
     }
 
     async fn list(

@@ -1,9 +1,11 @@
 //! Tracks the other query nodes, selects the nodes to call for a shard, and provides the client for
 //! calling them.
 
+mod batch;
 mod health;
 mod leaves;
 
+pub use batch::{Batcher, MAX_BATCH_SHARDS};
 pub use leaves::{
     GrpcLeaves, Leaves, MAX_MESSAGE_BYTES, PEER_TOKEN, REQUEST_ID, ReplyBuilder,
     ShardNavigateRequest, ShardReply, ShardSearch,

@@ -1,6 +1,6 @@
 //! Distinguishes branches that exist but are not indexed from branches that do not exist.
 
-use super::Root;
+use super::{ResolvedSearch, Root};
 use ax_proto::search::{Advice, Repository};
 use ax_query::{Atom, Expr, Matcher, Query};
 
@@ -28,15 +28,16 @@ struct LeftOut {
 impl Root {
     /// Returns notices about the query's `branch:` filters: that matching branches are not indexed
     /// or, if there are no results, that none exist.
-    pub(super) async fn about_branches(&self, query: &Query, is_empty: bool) -> Vec<Advice> {
-        let atoms = query.atoms().into_iter();
-        let wanted = atoms.filter_map(|(atom, negated)| match atom {
-            Atom::Branch(matcher) if !negated => Some(matcher),
-            _ => None,
-        });
+    pub(super) async fn about_branches(
+        &self,
+        resolved: &ResolvedSearch,
+        is_empty: bool,
+    ) -> Vec<Advice> {
+        let query = &resolved.query;
         let mut known: Vec<(&Matcher, Known)> =
-            wanted.map(|matcher| (matcher, Known::default())).collect();
-        if known.is_empty() {
+            branch_filters(query).into_iter().map(|matcher| (matcher, Known::default())).collect();
+        // A search with results rarely needs a notice, so avoid listing every repository for it.
+        if known.is_empty() || !is_empty && !self.may_have_unindexed_branch(&resolved.text).await {
             return Vec::new();
         }
         let Ok(all) = self.all_repositories().await else { return Vec::new() };
@@ -50,10 +51,24 @@ impl Root {
     }
 }
 
+/// Returns the `branch:` filters of a query that are not negated.
+pub(crate) fn branch_filters(query: &Query) -> Vec<&Matcher> {
+    let filters = query.atoms().into_iter().filter_map(|(atom, is_negated)| match atom {
+        Atom::Branch(matcher) if !is_negated => Some(matcher),
+        _ => None,
+    });
+    filters.collect()
+}
+
+/// Checks whether a `branch:` filter selects `branch` of a repository.
+pub(crate) fn matches_branch(filter: &Matcher, branch: &str, default_branch: &str) -> bool {
+    filter.is_match(branch.as_bytes()) || filter.is_head() && branch == default_branch
+}
+
 impl Known {
     fn add(&mut self, wanted: &Matcher, repo: &Repository, is_searched: bool) {
         let is_default = |name: &str| wanted.is_head() && name == repo.default_branch;
-        let matches = |name: &str| wanted.is_match(name.as_bytes()) || is_default(name);
+        let matches = |name: &str| matches_branch(wanted, name, &repo.default_branch);
         let is_name = |name: &str| name == wanted.source() || is_default(name);
         let indexed = || repo.branches.iter().map(|branch| branch.name.as_str());
         if !is_searched {

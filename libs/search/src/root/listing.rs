@@ -108,6 +108,14 @@ impl Root {
         Ok(all)
     }
 
+    /// Returns false if no repository has an unindexed branch that `query` selects.
+    pub(super) async fn may_have_unindexed_branch(&self, query: &str) -> bool {
+        let unindexed_branches_query = query.to_owned();
+        let request = ListRequest { unindexed_branches_query, limit: 1, ..Default::default() };
+        let Ok((lists, _)) = self.list_everywhere(request).await else { return true };
+        lists.iter().any(|list| !list.repositories.is_empty())
+    }
+
     /// Returns the record of one repository, or `None` if it is not in the index.
     pub async fn repository(&self, repo: &RepoName) -> Result<Option<Repository>, CodedError> {
         let home = Router::new(self.sharding().partitions).home_of_repo(repo);

@@ -1,7 +1,7 @@
 //! The root, which sends a request to one replica of every shard and merges the results.
 
 mod audit;
-mod branches;
+pub(crate) mod branches;
 mod goto_location;
 mod hedged_call;
 mod imports;
@@ -359,6 +359,7 @@ impl Root {
                     query: resolved.query.clone(),
                     text: resolved.text.clone(),
                     request: resolved.for_shard(shard, limit),
+                    batcher: resolved.batcher.clone(),
                 };
                 Box::pin(async move { leaves.search(&peer, search, deadline, share).await })
             })

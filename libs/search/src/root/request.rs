@@ -5,6 +5,7 @@ use super::{
     merge::Bounds,
     search_plugins::SearchPlugins,
 };
+use crate::peers::Batcher;
 use ax_model::{Code, CodedError, Generation, ShardId, VersionToken};
 use ax_proto::search::{LeafRequest, SearchOptions, SearchRequest};
 use ax_query::{Atom, Count, Location, OutputOptions, Query, QuerySpan, Sort, Suggestion};
@@ -45,6 +46,9 @@ pub(super) struct ResolvedSearch {
     /// The current date in days since the Unix epoch. All shards use the same value, so their
     /// scores are comparable.
     pub(super) today: u32,
+    /// Combines the calls to each node. It is `None` for `all`, because a batch is read at once, and
+    /// those replies should be read only as fast as the client takes them.
+    pub(super) batcher: Option<Batcher>,
     pub(super) started: Instant,
     pub(super) deadline: Instant,
 }
@@ -74,6 +78,7 @@ impl ResolvedSearch {
             wait_for: resolve_token(&request.wait_for, limits)?,
             request_id: request_id(request.request_id),
             today: today(),
+            batcher: (!options.all).then(Batcher::default),
             started: now,
             deadline,
         })

@@ -52,7 +52,7 @@ impl Root {
         let found = tokio::time::timeout_at(deadline.into(), async {
             if is_empty || !resolved.options.count_only {
                 let time = if is_empty { self.time_for_variants() } else { self.time_for_notes() };
-                let about = self.about_branches(&resolved.query, is_empty);
+                let about = self.about_branches(resolved, is_empty);
                 advice.extend(tokio::time::timeout(time, about).await.unwrap_or_default());
             }
             let found = (!summary.more).then_some(summary.num_files);

@@ -45,6 +45,9 @@ async fn a_large_set_reaches_other_nodes_and_nobody_else_may_name_one() {
         .await
         .unwrap_err();
     assert_eq!(refused.code(), tonic::Code::Unauthenticated);
+    let batch = ax_proto::search::ShardsRequest { requests: vec![call.clone()] };
+    let refused = LeafClient::connect(address.clone()).await.unwrap().search_shards(batch).await;
+    assert_eq!(refused.unwrap_err().code(), tonic::Code::Unauthenticated);
     let missing = b
         .leaf(GENERATION)
         .unwrap()
