@@ -7,6 +7,7 @@ use crate::{Complaints, Manifest};
 const LAYERS: &[(&str, u32)] = &[
     ("ax-model", 0),
     ("ax-common", 0),
+    ("ax-manual", 0),
     ("ax-planted", 0),
     ("ax-invariants", 1),
     ("ax-proto", 1),
