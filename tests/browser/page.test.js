@@ -4,8 +4,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { after, test } from "node:test";
-import axe from "axe-core";
-import { STEP_TIMEOUT_MS, eventually, folder, launch, serve } from "./support.js";
+import { STEP_TIMEOUT_MS, eventually, folder, launch, serve, violations } from "./support.js";
 
 const range = (length) => Array.from({ length }, (_, at) => at);
 const git = (repo, ...args) =>
@@ -276,6 +275,7 @@ visit("without scripts", "/", { javaScriptEnabled: false }, async ({ page, see, 
 });
 
 const EVERY_PAGE = [
+  "/docs", "/docs/errors.md", "/docs/guides/web-ui.md", "/docs?q=snapshot", "/docs/missing.md",
   "/", "/?q=parse_config+lang:rust", "/?q=needle+select:repo", "/?q=lnag:c", "/?q=NEEDLE", "/symbols?q=parse", "/files?q=conf",
   "/name?symbol=parse_config", "/tree?repo=shop", "/log?repo=shop&path=src/main.rs", `${FILE}&blob=${"1".repeat(40)}`,
   "/file?repo=shop&path=src/main.rs&q=parse&blame=true",
@@ -286,9 +286,7 @@ for (const [width, colorScheme] of [[1280, "light"], [640, "dark"], [320, "light
   visit(`axe finds nothing, and no page is wider than ${width} px, ${colorScheme}`, "/", { colorScheme, viewport: { width, height: 700 } }, async ({ page, see, press, open }) => {
     const faults = [];
     const check = async (what) => {
-      await page.evaluate(axe.source);
-      const { violations } = await page.evaluate(() => window.axe.run({ preload: false, rules: { "target-size": { enabled: true } } }));
-      faults.push(...violations.map((it) => `${what}: ${it.id}: ${it.nodes[0].html}`));
+      faults.push(...(await violations(page)).map((it) => `${what}: ${it}`));
       if ((await page.evaluate(() => document.documentElement.scrollWidth)) > width) faults.push(`${what} is too wide`);
     };
     for (const path of EVERY_PAGE) await open(path).then(() => check(path));

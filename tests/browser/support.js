@@ -5,6 +5,7 @@ import { mkdtempSync, openSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
+import axe from "axe-core";
 import { chromium } from "playwright-core";
 
 export const folder = mkdtempSync(`${tmpdir()}/ax-browser-`);
@@ -84,4 +85,11 @@ export function serveOwn() {
 export function launch(args = []) {
   const executablePath = process.env.CHROMIUM ?? execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
   return chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic", ...args] });
+}
+
+/** Runs axe on the page, and returns one line for each rule that it violates. */
+export async function violations(page) {
+  await page.evaluate(axe.source);
+  const results = await page.evaluate(() => window.axe.run({ preload: false, rules: { "target-size": { enabled: true } } }));
+  return results.violations.map((it) => `${it.id}: ${it.nodes[0].html}`);
 }

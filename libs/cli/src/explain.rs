@@ -37,10 +37,7 @@ pub async fn run(args: ExplainArgs) -> ExitCode {
     match ask(&args).await {
         Ok(answer) if args.json => line(&answer.json),
         Ok(answer) => report(&answer).iter().for_each(line),
-        Err(error) => {
-            eprintln!("ax: {error}");
-            return ExitCode::from(2);
-        }
+        Err(error) => return ax_terminal::out::fail(error),
     }
     ExitCode::SUCCESS
 }

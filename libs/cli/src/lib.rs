@@ -5,8 +5,10 @@
 //! and output goes through `ax-terminal`. Commands that need server code are in `ax-server-cli`.
 
 pub mod connections;
+pub mod docs;
 pub mod drain;
 pub mod drill;
+pub mod error_codes;
 pub mod explain;
 pub mod generation;
 pub mod grants;

@@ -48,10 +48,7 @@ const MOST: u32 = 10_000;
 pub async fn run(args: SymbolsArgs) -> ExitCode {
     match ask(&args).await {
         Ok(answer) => print(&args, &answer),
-        Err(error) => {
-            eprintln!("ax: {error}");
-            ExitCode::from(2)
-        }
+        Err(error) => ax_terminal::out::fail(error),
     }
 }
 

@@ -6,6 +6,10 @@
 
 #![forbid(unsafe_code)]
 
+mod navigation;
+
+pub use navigation::{Entry, anchor, contents, find};
+
 /// A page, picture or other file of the manual.
 #[derive(Debug, Clone, Copy)]
 pub struct File {

@@ -3,11 +3,11 @@
 //! Use [`line()`] to write to standard output. `println!` panics when a pipe is closed, for example
 //! by `head`, whereas `line` exits quietly.
 
-use ax_model::CodedError;
+use ax_model::{Code, CodedError};
 use std::{
     borrow::Cow,
     fmt::Display,
-    io::{self, Write},
+    io::{self, IsTerminal, Write},
     process::ExitCode,
 };
 
@@ -29,7 +29,9 @@ fn end(error: &io::Error) -> ! {
 
 /// Prints an error to standard error and returns exit status 2.
 pub fn fail(error: impl Display) -> ExitCode {
-    eprintln!("ax: {error}");
+    let message = error.to_string();
+    eprintln!("ax: {message}");
+    suggest_explain(&message);
     ExitCode::from(2)
 }
 
@@ -39,7 +41,21 @@ pub fn refuse(fault: &CodedError) -> ExitCode {
     if !fault.hint.is_empty() {
         eprintln!("{}", fault.hint);
     }
+    suggest_explain(fault.code.as_str());
     ExitCode::from(2)
+}
+
+/// Points to `ax explain` if `message` contains an error code. The line is printed only on a terminal,
+/// so that scripts and logs receive just the error.
+pub fn suggest_explain(message: &str) {
+    if let Some(code) = first_code(message).filter(|_| io::stderr().is_terminal()) {
+        eprintln!("For the cause and remedy, run `ax explain {code}`.");
+    }
+}
+
+fn first_code(message: &str) -> Option<&'static str> {
+    let rest = &message[message.find("AX-")?..];
+    Code::ALL.iter().map(|code| code.as_str()).find(|code| rest.starts_with(code))
 }
 
 /// Escapes characters that could control the terminal, forge a line or change the text direction,
@@ -69,6 +85,13 @@ fn turns_direction(c: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn first_error_code_in_a_message_is_found() {
+        assert_eq!(first_code("AX-S004: no response after AX-Q001"), Some("AX-S004"));
+        assert_eq!(first_code("the job failed: AX-Q001"), Some("AX-Q001"));
+        assert_eq!(first_code("cannot reach AX-server"), None);
+    }
 
     #[test]
     fn control_characters_are_escaped() {

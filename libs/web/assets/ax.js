@@ -6,12 +6,14 @@ import { keepPlace } from "./place.js";
 import { startResults } from "./results.js";
 import { startSaved } from "./saved.js";
 import { startSuggestions } from "./suggest.js";
+import { startTour } from "./tour.js";
 
 startSuggestions();
 startLive();
 startResults();
 startFile();
 startSaved();
+startTour();
 startKeys();
 await keepPlace();
 document.documentElement.dataset.ready = "";

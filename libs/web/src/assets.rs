@@ -16,10 +16,12 @@ const ASSETS: &[(&str, &str, &str)] = &[
     ("file.js", SCRIPT, include_str!("../assets/file.js")),
     ("keys.js", SCRIPT, include_str!("../assets/keys.js")),
     ("live.js", SCRIPT, include_str!("../assets/live.js")),
+    ("manual.js", SCRIPT, include_str!("../assets/manual.js")),
     ("place.js", SCRIPT, include_str!("../assets/place.js")),
     ("results.js", SCRIPT, include_str!("../assets/results.js")),
     ("saved.js", SCRIPT, include_str!("../assets/saved.js")),
     ("suggest.js", SCRIPT, include_str!("../assets/suggest.js")),
+    ("tour.js", SCRIPT, include_str!("../assets/tour.js")),
 ];
 
 /// A hash of the assets. It is part of their URLs, so browsers fetch them again after an upgrade.

@@ -81,7 +81,13 @@ impl<'a> Head<'a> {
 
 /// Wraps `body` in the shared layout.
 pub(super) fn page(head: Head<'_>, body: &Markup) -> Response {
-    let document = html! {
+    let content = html! { (page_header(&head)) main id="main" { (body) } (keys()) };
+    (head.status, document(head.title, "ax.js", &content)).into_response()
+}
+
+/// Responds with a whole HTML document that has the shared style sheet and the asset `script`.
+pub(super) fn document(title: &str, script: &str, content: &Markup) -> Response {
+    part(html! {
         (PreEscaped("<!doctype html>\n"))
         html lang="en" {
             head {
@@ -89,16 +95,15 @@ pub(super) fn page(head: Head<'_>, body: &Markup) -> Response {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="description" content="Search code across all repositories";
                 meta name="color-scheme" content="light dark";
-                title { @if !head.title.is_empty() { (Name(head.title)) " · " } "AutomatosX" }
+                title { @if !title.is_empty() { (Name(title)) " · " } "AutomatosX" }
                 link rel="stylesheet" href={ "/assets/ax.css?v=" (*VERSION) };
                 link rel="icon" href="/assets/icon.svg" type="image/svg+xml";
-                script type="module" src={ "/assets/ax.js?v=" (*VERSION) } {}
+                script type="module" src={ "/assets/" (script) "?v=" (*VERSION) } {}
             }
-            body { (page_header(&head)) main id="main" { (body) } (keys()) }
+            body { (content) }
         }
         "\n"
-    };
-    (head.status, part(document)).into_response()
+    })
 }
 
 /// Responds with `html` and no layout, for example with a fragment that a script loads.
@@ -135,6 +140,7 @@ fn page_header(head: &Head<'_>) -> Markup {
             a class="logo" href="/" { "Automatos" b { "X" } }
             (search_box(head))
             button class="quiet scripted" id="help" { "Shortcuts" }
+            a id="manual" href="/docs" { "Manual" }
             @if !head.account.is_empty() {
                 a id="account" href="/account" title="Your account" { (Name(head.account)) }
             }

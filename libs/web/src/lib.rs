@@ -29,7 +29,9 @@ mod groups;
 mod html;
 mod layout;
 mod log;
+mod manual;
 mod names;
+mod onboarding;
 mod plugins;
 mod problem;
 mod results;
@@ -59,6 +61,7 @@ use std::sync::Arc;
 pub fn routes() -> Router<HttpState> {
     assets::routes()
         .merge(account::routes())
+        .merge(manual::routes())
         .merge(sign_in::routes())
         .route("/", page(Tab::Code, search::show))
         .route("/symbols", page(Tab::Symbols, names::symbols))

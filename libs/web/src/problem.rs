@@ -5,7 +5,7 @@ use crate::{
     layout::{self, Head, Tab},
     suggestions,
 };
-use ax_model::CodedError;
+use ax_model::{Code, CodedError};
 use ax_proto::search::Advice;
 use ax_query::Suggestion;
 use ax_query_node_http::{retry_after, status_for_code};
@@ -29,6 +29,7 @@ pub(super) fn page(head: Head<'_>, fault: &CodedError) -> Response {
             p { b { (fault.code.as_str()) } " " (Text(&fault.message)) }
             @if let Some((start, end)) = place { (pointer(query, start, end)) }
             @if !fault.hint.is_empty() { p { (Text(&fault.hint)) } }
+            (manual_link(fault.code))
         }
         (suggestions::list(&links, if tab == Tab::Symbols { "/symbols" } else { "/" }))
     };
@@ -39,6 +40,12 @@ pub(super) fn page(head: Head<'_>, fault: &CodedError) -> Response {
     }
     response.extensions_mut().insert(fault.code);
     response
+}
+
+/// Renders a link to the manual's entry for `code`.
+pub(super) fn manual_link(code: Code) -> Markup {
+    let anchor = code.as_str().to_lowercase();
+    html! { p { a href={ "/docs/errors.md#" (anchor) } { "Read about this error in the manual" } } }
 }
 
 /// Renders the part of the query around an error, with carets under the error.

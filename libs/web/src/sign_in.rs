@@ -128,6 +128,7 @@ fn failed(fault: &CodedError, again: &'static str) -> Response {
             p { b { (fault.code) } " " (Name(&fault.message)) }
             p { (Name(&fault.hint)) }
             p { a href=(again) { "Try again" } }
+            (problem::manual_link(fault.code))
         }
     };
     let head = Head { status: status_for_code(fault.code), title: "Error", ..Head::default() };

@@ -3,6 +3,7 @@
 use crate::{
     html::{Name, Text, address, number, quantity},
     layout::{self, Head},
+    onboarding,
 };
 use ax_api::repos::{KnownRepository, ProgressBody};
 use ax_query_node_http::{CallerContext, known_repositories};
@@ -37,6 +38,7 @@ pub(super) async fn page(state: &CallerContext, after: &str) -> Response {
     let listed = known_repositories(state, after, SHOWN).await;
     let registered = state.cluster.as_ref().map(|cluster| cluster.registrations.rows().len());
     let registered = state.root.num_readable().or(registered).unwrap_or(0);
+    let has_repositories = listed.as_ref().is_ok_and(|(all, _)| !all.is_empty());
     let body = html! {
         div class="hero" {
             h1 { "Search your code" }
@@ -44,6 +46,7 @@ pub(super) async fn page(state: &CallerContext, after: &str) -> Response {
                 (extent(repositories, after.is_empty() && !page.more, registered))
             }
         }
+        @if has_repositories { (onboarding::tour()) }
         div id="searches" class="scripted" {}
         div class="cols" {
             @match &listed {
@@ -93,8 +96,7 @@ fn repositories_box(listed: &[KnownRepository], more: bool, partial: bool) -> Ma
                 p class="note" { "Some shards did not respond, so this list may be incomplete." }
             }
             @if listed.is_empty() {
-                p { "There are no repositories yet. To add one, run:" }
-                pre { "ax repos add https://host/owner/name.git" }
+                (onboarding::first_repository())
             } @else {
                 table class="list" {
                     tr {

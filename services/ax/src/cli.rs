@@ -2,10 +2,11 @@
 
 use ax_bench::commands::{PerfArgs, shadow::ShadowArgs};
 use ax_cli::{
-    ServerArgs, connections::ConnectionsArgs, drain::DrainArgs, drill::DrillArgs,
-    explain::ExplainArgs, generation::GenerationArgs, grants::GrantsArgs, keys::KeysArgs,
-    login::WhoamiArgs, people::PeopleArgs, purge::PurgeArgs, replay::ReplayArgs, repos::ReposArgs,
-    search::SearchArgs, shards::ShardsArgs, status::StatusArgs, symbols::SymbolsArgs,
+    ServerArgs, connections::ConnectionsArgs, docs::DocsArgs, drain::DrainArgs, drill::DrillArgs,
+    error_codes::ErrorCodeArgs, explain::ExplainArgs, generation::GenerationArgs,
+    grants::GrantsArgs, keys::KeysArgs, login::WhoamiArgs, people::PeopleArgs, purge::PurgeArgs,
+    replay::ReplayArgs, repos::ReposArgs, search::SearchArgs, shards::ShardsArgs,
+    status::StatusArgs, symbols::SymbolsArgs,
 };
 use ax_plugin_cli::{PluginArgs, command::CommandArgs};
 use ax_server::{roles::RoleArgs, serve::ServeArgs};
@@ -14,10 +15,16 @@ use ax_server_cli::{
 };
 use clap::{Args, Parser, Subcommand};
 
+/// The end of `ax --help`.
+const FOOTER: &str = "The manual is built in: `ax docs` lists its pages, and `ax docs docs/guides/backup.md` \
+    prints one. Every server also serves it at /docs, for example http://127.0.0.1:7080/docs. \
+    `ax explain AX-S004` explains an error code.";
+
 /// Code search across all your repositories. This binary contains the client, the standalone server
 /// and every cluster role.
 #[derive(Debug, Parser)]
 #[command(name = "ax", version, max_term_width = 100, disable_help_subcommand = true)]
+#[command(after_help = FOOTER)]
 pub struct Cli {
     /// Command to run.
     #[command(subcommand)]
@@ -101,6 +108,10 @@ pub enum Command {
     X(CommandArgs),
     /// Retry a quarantined change by appending it to the change stream again.
     Replay(ReplayArgs),
+    /// List the pages of the manual, or print one: `ax docs guides/backup`.
+    Docs(DocsArgs),
+    /// Print the cause of an error and its remedy: `ax explain AX-S004`.
+    Explain(ErrorCodeArgs),
     /// Print the version.
     Version,
 }

@@ -5,6 +5,8 @@
 
 mod allocator;
 mod cli;
+#[cfg(test)]
+mod reference_tests;
 
 use ax_server::roles::process::run_role;
 use clap::{
@@ -53,6 +55,8 @@ fn main() -> ExitCode {
         Command::Plugin(args) => ax_plugin_cli::run(args),
         Command::X(args) => ax_cli::run_or_fail(ax_plugin_cli::command::run(args)),
         Command::Replay(args) => ax_cli::run(ax_cli::replay::run(args)),
+        Command::Docs(args) => ax_cli::docs::run(&args),
+        Command::Explain(args) => ax_cli::error_codes::run(&args),
         Command::Version => ax_server_cli::config::version(),
     }
 }

@@ -77,6 +77,7 @@ pub async fn run(args: SearchArgs) -> ExitCode {
                     eprintln!("{}", advise(&format!("{}:", meant.why), &meant.query));
                 }
             }
+            ax_terminal::out::suggest_explain(&error.to_string());
             ExitCode::from(2)
         }
     }

@@ -9,6 +9,7 @@ mod browse;
 mod connections;
 mod facts;
 mod imports;
+mod manual;
 mod mcp;
 mod members;
 mod navigate;

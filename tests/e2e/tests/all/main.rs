@@ -18,6 +18,7 @@ mod fencing;
 mod full_etcd;
 mod lost_coordination;
 mod lost_end;
+mod manual;
 mod operations;
 mod oracle;
 mod otlp;

@@ -76,6 +76,14 @@ async fn each_route_refuses_strangers_and_who_has_less_than_its_scope() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_manual_needs_no_sign_in() {
+    let (node, _site) = node(|_| {}).await;
+    for path in ["/docs", "/docs/errors.md", "/docs?q=sign-in", "/assets/manual.js"] {
+        assert_eq!(get_as(&node, Who::Nobody, path).await.status, 200, "{path}");
+    }
+}
+
 async fn get_as(node: &QueryNode, who: Who<'_>, line: &str) -> Got {
     ask(node, who, line, &Value::Null).await
 }

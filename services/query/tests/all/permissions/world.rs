@@ -248,6 +248,7 @@ impl Dice {
             "/part/suggestions?q=lang:",
             "/part/suggestions?q=branch:",
             "/account",
+            "/docs?q=WORD",
         ]);
         let values = [
             ("QUERY", &query[..]),
