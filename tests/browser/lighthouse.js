@@ -27,7 +27,7 @@ for (const [name, path] of Object.entries({ empty, ...PAGES })) {
 }
 await Promise.all([browser.close(), server.stop()]);
 
-/** By the classes of devices in Lighthouse's docs/throttling.md. */
+/** By the classes of devices in Lighthouse's throttling guide. */
 async function advisedSlowdown() {
   const { lhr } = await lighthouse(empty, { port, onlyCategories: ["performance"] });
   const index = lhr.environment.benchmarkIndex;

@@ -9,6 +9,7 @@ mod catalogue;
 mod crates;
 mod ignored;
 mod layers;
+mod manual;
 mod metrics;
 mod profiles;
 mod proto;
@@ -21,6 +22,9 @@ pub use catalogue::{catalogue_and_code_agree, mentioned_codes_exist};
 pub use crates::{Manifest, every_crate_is_described};
 pub use ignored::tests_with_prerequisites_are_run;
 pub use layers::dependencies_point_down;
+pub use manual::{
+    links_resolve, mentioned_pages_exist, pages_are_in_the_summary, tables_hold_few_words,
+};
 pub use metrics::metrics_are_documented;
 pub use profiles::dist_optimises_every_crate;
 pub use proto::contracts_are_commented;

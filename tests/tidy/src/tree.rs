@@ -58,6 +58,8 @@ impl File {
 pub struct Tree {
     /// In the order of their paths.
     pub files: Vec<File>,
+    /// The paths of all files, including those that are not text.
+    pub paths: Vec<String>,
 }
 
 impl Tree {
@@ -73,7 +75,8 @@ impl Tree {
             paths.split_terminator('\0').filter_map(|path| read(&root, path)).collect();
         files.sort_by(|a, b| a.path.cmp(&b.path));
         files.dedup_by(|a, b| a.path == b.path);
-        Ok(Self { files })
+        let existing = paths.split_terminator('\0').filter(|path| root.join(path).exists());
+        Ok(Self { files, paths: existing.map(str::to_owned).collect() })
     }
 
     /// The file at this path.

@@ -4,8 +4,9 @@ use ax_tidy::{
     Complaints, Manifest, Tree, builds_are_alike_everywhere, catalogue_and_code_agree,
     contracts_are_commented, coordination_knows_no_nouns, dependencies_point_down,
     disabled_targets_have_no_tests, dist_optimises_every_crate, every_crate_is_described,
-    files_are_short, mentioned_codes_exist, metrics_are_documented, modules_are_in_their_folders,
-    no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
+    files_are_short, links_resolve, mentioned_codes_exist, mentioned_pages_exist,
+    metrics_are_documented, modules_are_in_their_folders, no_loose_ends, no_machine_paths,
+    no_sleep_in_tests, no_unwrap, pages_are_in_the_summary, tables_hold_few_words,
     tests_with_prerequisites_are_run,
 };
 
@@ -109,4 +110,24 @@ fn every_metric_is_documented() {
             tree.file("docs/reference/metrics.md").expect("docs/reference/metrics.md is there");
         metrics_are_documented(&tree.files, page)
     });
+}
+
+#[test]
+fn markdown_links_resolve() {
+    check(links_resolve);
+}
+
+#[test]
+fn pages_named_in_code_exist() {
+    check(mentioned_pages_exist);
+}
+
+#[test]
+fn every_page_is_in_the_navigation() {
+    check(pages_are_in_the_summary);
+}
+
+#[test]
+fn the_manual_is_mostly_prose() {
+    check(tables_hold_few_words);
 }
