@@ -33,7 +33,7 @@ endif
 PLANTED := tests/planted/build.sh $(if $(RELEASE),--release) && $(TARGET)/planted/simulate
 
 .DEFAULT_GOAL := help
-.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-scale bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint reference docs deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-scale bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -93,6 +93,15 @@ lint: precheck deny ## Check formatting, lints, documentation, licences, alerts 
 	RUSTDOCFLAGS='-D warnings' cargo doc --workspace --no-deps
 	tests/watch/check.sh
 	python3 tests/kubernetes/settings.py docs/reference/configuration.md helm/automatosx/values.schema.json
+	tools/helm_reference.py --check
+
+reference: ## Regenerate the CLI and Helm chart pages in docs/reference
+	@tests/servers/install.sh build
+	tools/helm_reference.py
+	AX_UPDATE_DOCS=1 cargo test --workspace --bin ax cli_reference_is_current
+
+docs: ## Build the manual as a static site: target/site. RUSTDOC_SKIP=1 leaves out the Rust SDK
+	tools/docs/build.sh $(TARGET)/site
 
 precheck: ## Run the checks that need no compilation: formatting, lock files, and script lints and types
 	@tests/servers/install.sh build

@@ -7,13 +7,14 @@
 # `skipped:`. The script then reports that check as skipped, and exits with 3 unless another check has failed.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
-all=(fuzz planted install image packages guides terraform chart kubernetes rollout)
+all=(fuzz planted install image packages docs guides terraform chart kubernetes rollout)
 [ $# -gt 0 ] || set -- "${all[@]}"
 
 check_fuzz() { CI=true tests/fuzz/fuzz.sh "${FUZZ_SECONDS:-60}"; }
 check_install() { tests/cargo_install.sh; }
 check_image() { tests/image/image.sh "$AX_BIN"; }
 check_packages() { tests/image/package.sh "$AX_BIN"; }
+check_docs() { make docs && tests/browser/run.sh site "${CARGO_TARGET_DIR:-target}/site"; }
 check_guides() { tests/plugins/guides.sh "$AX_BIN"; }
 check_terraform() { tests/kubernetes/install.sh chart && tests/terraform/terraform.sh; }
 check_chart() { tests/kubernetes/chart.sh; }

@@ -162,3 +162,36 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes package/*
+
+  # Like `build`, this job runs the code of dependencies, so it has no write permissions.
+  docs:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: {persist-credentials: false}
+      - uses: ./.github/actions/setup
+        with: {cache: docs}
+      - name: Build the manual
+        run: |
+          DOCS_REF=$GITHUB_REF_NAME DOCS_BASE=/${GITHUB_REPOSITORY#*/}/ make docs
+          tar --create --dereference --file artifact.tar --directory "$CARGO_TARGET_DIR/site" .
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with: {name: github-pages, path: artifact.tar, if-no-files-found: error}
+
+  # In the repository's settings, the source of Pages must be GitHub Actions, and the environment must allow `v*` tags.
+  publish-docs:
+    needs: [publish, docs]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      pages: write
+      id-token: write # proves to Pages which workflow deploys
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    steps:
+      - id: deploy
+        uses: actions/deploy-pages@d6db90164ac5ed86f2b6aed7e0febac5b3c0c03e # v4.0.5

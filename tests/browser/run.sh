@@ -2,6 +2,7 @@
 # The search page in a real Chromium. AX_BIN names the `ax` that serves it.
 #   run.sh test        the tests
 #   run.sh lint        types and lints of the scripts
+#   run.sh site DIR    links and accessibility of the static manual that `make docs` built
 #   run.sh pictures    those of the README, over this repository
 #   run.sh lighthouse  scores and times of the three main pages; needs Node.js 22
 set -euo pipefail
@@ -13,12 +14,13 @@ npm=(npm --prefix tests/browser --silent --no-audit --no-fund)
 [ tests/browser/node_modules -nt tests/browser/package-lock.json ] || "${npm[@]}" ci
 case ${1:-test} in
   test) node --test --test-reporter=spec --test-concurrency=1 "${@:2}" tests/browser/*.test.js ;;
-  lint) tsc -p tests/browser && oxlint --deny-warnings libs/web/assets tests/browser/*.js ;;
+  lint) tsc -p tests/browser && oxlint --deny-warnings libs/web/assets tests/browser/*.js tools/docs/theme ;;
+  site) node tests/browser/site.js "${@:2}" ;;
   pictures) node tests/browser/pictures.js ;;
   lighthouse)
     [ -n "${CHROMIUM:-}" ] || tests/servers/install.sh headless
     "${npm[@]}" install --no-save lighthouse@13.8.0
     CHROMIUM=${CHROMIUM:-$(command -v chromium-headless-shell)} node tests/browser/lighthouse.js
     ;;
-  *) echo "run.sh: unknown: $1; known: test lint pictures lighthouse" >&2; exit 2 ;;
+  *) echo "run.sh: unknown: $1; known: test lint site pictures lighthouse" >&2; exit 2 ;;
 esac

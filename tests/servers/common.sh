@@ -10,6 +10,7 @@ kafka_java=17          # the oldest Java that runs it
 versitygw_version=v1.8.0
 versitygw_go=1.25      # the oldest Go that builds it
 cargo_deny_version=0.19.0
+mdbook_version=0.5.2
 terraform_version=1.15.5
 
 servers_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -18,6 +19,7 @@ kafka_jars=$cache/kafka-$kafka_version
 kafka_archive=$kafka_jars.jsa
 versitygw=$cache/versitygw-$versitygw_version/versitygw
 cargo_deny=$cache/cargo-deny-$cargo_deny_version/bin/cargo-deny
+mdbook=$cache/mdbook-$mdbook_version/bin/mdbook
 linters=$cache/linters-$ruff_version-$mypy_version
 git_servers=$cache/git-servers-1   # sshd and lighttpd, unpacked
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what building and testing need and this machine lacks, and says what and how long.
 #
-#   install.sh [build|browser|headless|linters|deny|etcd|kafka|s3|clouds|sshd|https|haproxy|network|tools|perf|all]... (all when nothing is named)
+#   install.sh [build|browser|headless|linters|deny|mdbook|etcd|kafka|s3|clouds|sshd|https|haproxy|network|tools|perf|all]... (all when nothing is named)
 #
 # Idempotent, and quick when nothing is missing. Debian packages need root or sudo; the rest goes to
 # ${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx} and needs neither.
@@ -174,6 +174,16 @@ install_deny() {
   rm -rf "$cache/target-cargo-deny"
 }
 
+install_mdbook() {
+  [ ! -x "$mdbook" ] || return 0
+  ! from_conda "${mdbook%/bin/*}" "mdbook=$mdbook_version" || return 0
+  has cargo || die "needs Rust: https://rustup.rs"
+  say "building mdBook $mdbook_version (a few minutes) to ${mdbook%/bin/*}"
+  CARGO_TARGET_DIR=$cache/target-mdbook cargo install --quiet --locked --debug --no-default-features --features search \
+    "mdbook@$mdbook_version" --root "${mdbook%/bin/*}"
+  rm -rf "$cache/target-mdbook"
+}
+
 mkdir -p "$cache"
 # Test processes run side by side and each may find the same thing missing.
 exec 9>"$cache/install.lock"
@@ -181,8 +191,8 @@ flock 9
 [ $# -gt 0 ] || set -- all
 for what in "$@"; do
   case $what in
-    build | browser | headless | linters | deny | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
+    build | browser | headless | linters | deny | mdbook | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
     all) for each in build tools perf etcd haproxy git_servers clouds kafka kafka_archive s3; do "install_$each" 9>&-; done ;;
-    *) die "unknown: $what; known: build browser headless linters deny etcd kafka s3 clouds sshd https haproxy network tools perf all" ;;
+    *) die "unknown: $what; known: build browser headless linters deny mdbook etcd kafka s3 clouds sshd https haproxy network tools perf all" ;;
   esac
 done
