@@ -3,6 +3,7 @@
 
 mod banner;
 mod compaction;
+mod demo;
 mod progress;
 pub mod repos;
 
@@ -32,6 +33,10 @@ pub struct ServeArgs {
     /// repeated.
     #[arg(long = "repo", value_name = "[NAME=]PATH|URL")]
     pub repos: Vec<String>,
+    /// Also index the sample repositories that the tutorials use. They are written to `demo` in the
+    /// data directory on the first start, and need no network.
+    #[arg(long)]
+    pub demo: bool,
     /// Data directory.
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
@@ -88,12 +93,15 @@ struct SharedBackends {
     embedded: Option<Arc<EmbeddedLog>>,
 }
 
-async fn serve(started: Started, args: ServeArgs) -> Result<(), CodedError> {
+async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> {
     let Started { config, telemetry, shutdown } = started;
     // Check the port first, so that a conflict is reported before any backend is opened.
     let listen_key = if args.listen.is_some() { LISTEN } else { "query.listen" };
     drop(roles::ops::bind(listen_key, &config.query.listen).await?);
     let shared = open_backends(&config).await?;
+    if args.demo {
+        args.repos.extend(demo::prepare(&config.cluster.data)?);
+    }
     let mut work = JoinSet::new();
     start_coordinator(&config, &shared, &mut work, &shutdown);
     let plugins = roles::plugins::start(&config, &shared.store, &shared.cluster, &World::ALL);
