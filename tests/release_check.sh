@@ -7,7 +7,7 @@
 # `skipped:`. The script then reports that check as skipped, and exits with 3 unless another check has failed.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
-all=(fuzz planted install image packages docs guides terraform chart kubernetes rollout)
+all=(fuzz planted install image packages docs guides tutorials terraform chart kubernetes rollout)
 [ $# -gt 0 ] || set -- "${all[@]}"
 
 check_fuzz() { CI=true tests/fuzz/fuzz.sh "${FUZZ_SECONDS:-60}"; }
@@ -21,6 +21,16 @@ check_chart() { tests/kubernetes/chart.sh; }
 
 # One bug for each kind of invariant, chosen because most seeds find them. `make planted` runs all.
 check_planted() { make planted BUG='no-boundary resume-at-end token-ignored results-outlive watch-given-up'; }
+
+# The quick tutorials are part of the end-to-end tests. The runner exits with 3 after it has printed `skipped:`.
+check_tutorials() {
+  local pages page failed=0
+  pages=$(grep -lE '^check: *release' docs/tutorials/*.md) || { echo 'no tutorial has "check: release"'; return 1; }
+  for page in $pages; do
+    "$AX_BIN" tutorial run --check "$page" || [ $? = 3 ] || failed=1
+  done
+  return $failed
+}
 
 check_kubernetes() {
   if [ "$(id -u)" = 0 ]; then

@@ -13,6 +13,7 @@ use ax_server::{roles::RoleArgs, serve::ServeArgs};
 use ax_server_cli::{
     config::ConfigArgs, quorum::QuorumArgs, restore::RestoreCommand, snapshot::SnapshotArgs,
 };
+use ax_tutorial::TutorialArgs;
 use clap::{Args, Parser, Subcommand};
 
 /// The end of `ax --help`.
@@ -45,6 +46,8 @@ pub enum Command {
     /// Find symbol definitions by name: `ax symbols lock`, `ax symbols '^main$'`,
     /// `ax symbols '/^spin_.*/'`. Exit status: 0 matches found, 1 no matches, 2 error.
     Symbols(SymbolsArgs),
+    /// Learn by doing: list the tutorials, or step through one with `ax tutorial run first-search`.
+    Tutorial(TutorialArgs),
     /// Expose a server's tools to an agent, using MCP over standard input and output. See
     /// docs/guides/agents.md.
     Mcp(ServerArgs),

@@ -24,6 +24,7 @@ const LAYERS: &[(&str, u32)] = &[
     ("ax-hosts", 2),
     ("ax-store", 2),
     ("ax-ingest-git", 2),
+    ("ax-tutorial", 2),
     ("ax-api", 3),
     ("ax-cluster", 3),
     ("ax-client", 4),

@@ -37,6 +37,7 @@ mod starts;
 mod status;
 mod store_damage;
 mod support;
+mod tutorials;
 mod two_ingests;
 mod typed;
 mod waiting;
