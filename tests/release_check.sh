@@ -29,7 +29,7 @@ check_tutorials() {
   for page in $pages; do
     "$AX_BIN" tutorial run --check "$page" || [ $? = 3 ] || failed=1
   done
-  return $failed
+  return "$failed"
 }
 
 check_kubernetes() {
