@@ -51,7 +51,7 @@ struct AddArgs {
     /// Grant access to this user, identified by subject or verified email address. Can be repeated.
     #[arg(long = "user", value_name = "USER")]
     users: Vec<String>,
-    /// Grant access to all signed-in users and all API keys.
+    /// Grant access to all signed-in users, and to all API keys except those with their own globs.
     #[arg(long)]
     everybody: bool,
     /// Role to grant: `reader`, `operator` or `admin`.

@@ -1,4 +1,4 @@
-//! What packing costs and saves, on files that are segments: the table of levels in `docs/internals/engine.md`.
+//! Measures the compression of segment files, for `docs/reference/benchmarks.md`.
 //!
 //! `cargo run --profile dist --example packing -- levels FILE..` packs and unpacks them at several levels on
 //! one thread; `.. -- folder FOLDER FILE..` sends them to a store and fetches them, raw and packed, and

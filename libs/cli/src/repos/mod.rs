@@ -55,7 +55,7 @@ pub enum ReposAction {
         wait: bool,
     },
     /// Sync repositories with a file: add the ones it declares, and remove the ones that are no
-    /// longer declared. Manually added repositories are not removed. See docs/guides/operate.md for an
+    /// longer declared. Manually added repositories are not removed. See docs/guides/repositories.md for an
     /// example.
     Apply {
         /// TOML file with one `[[repositories]]` table per repository.

@@ -87,7 +87,7 @@ parameters! {
     file_name: weight = 2.0, 0.0 to 100.0, "Weight of the match (0 to 1) between the query and the file name.";
     nearness: weight = 2.0, 0.0 to 100.0, "Weight of the proximity (0 to 1) between matches of the query's first 16 patterns.";
     repository: weight = 0.5, 0.0 to 100.0, "Weight of the repository rank, scaled from 0 to 1.";
-    recency: weight = 0.3, 0.0 to 100.0, "Weight of the recency (0 to 1) of the file's latest commit.";
+    recency: weight = 0.3, 0.0 to 100.0, "Weight of the recency (0 to 1) of the update that last changed the file.";
     size: weight = 0.5, 0.0 to 100.0, "Weight of the file size, scaled from 0 at 1 KiB to 1 at 64 KiB.";
     aside_loss: weight = 0.8, 0.0 to 100.0, "Penalty for files in archived or forked repositories.";
     test_loss: weight = 3.0, 0.0 to 100.0, "Penalty for test files, unless the query mentions tests.";
