@@ -9,6 +9,7 @@ use ax_model::{Code, CodedError};
 use ax_proto::search::{LeafRequest, ShardPart};
 use futures::{StreamExt, stream, stream::BoxStream, stream::FuturesUnordered};
 use prost::Message;
+use tokio::sync::mpsc;
 use tracing::{Instrument, Span};
 
 /// A part ends with the file that takes it past this size.
@@ -30,8 +31,33 @@ impl Leaf {
             let leaf = self.clone();
             async move { parts(index, leaf.search_shard(request).await) }.instrument(span.clone())
         });
-        Ok(searches.collect::<FuturesUnordered<_>>().flat_map(stream::iter).boxed())
+        Ok(run_in_task(searches.collect::<FuturesUnordered<_>>()).flat_map(stream::iter).boxed())
     }
+}
+
+/// Runs the searches whether or not the returned stream is polled, until that stream is dropped.
+///
+/// The server stops polling a response while the caller is not reading it. A queued search that is
+/// not polled still receives an admission permit, and would hold it until the caller continues. One
+/// stalled root could then block every search on this node.
+fn run_in_task<F>(mut searches: FuturesUnordered<F>) -> BoxStream<'static, F::Output>
+where
+    F: Future + Send + 'static,
+    F::Output: Send + 'static,
+{
+    let (sender, mut receiver) = mpsc::unbounded_channel();
+    tokio::spawn(async move {
+        loop {
+            let next = tokio::select! {
+                biased;
+                () = sender.closed() => None,
+                next = searches.next() => next,
+            };
+            let Some(reply) = next else { return };
+            let _ = sender.send(reply); // fails if the call was cancelled
+        }
+    });
+    stream::poll_fn(move |context| receiver.poll_recv(context)).boxed()
 }
 
 fn parts(index: u32, result: Result<ShardReply, CodedError>) -> Vec<ShardPart> {
@@ -60,6 +86,23 @@ fn parts(index: u32, result: Result<ShardReply, CodedError>) -> Vec<ShardPart> {
 mod tests {
     use super::*;
     use ax_proto::search::{FileMatch, LeafSummary};
+    use std::time::Duration;
+    use tokio::{sync::oneshot, time::timeout};
+
+    #[tokio::test]
+    async fn searches_run_while_the_stream_is_unread_and_stop_when_it_is_dropped() {
+        let (started, has_started) = oneshot::channel();
+        let (mut never_sent, blocked) = oneshot::channel::<()>();
+        let search = async move {
+            started.send(()).unwrap();
+            blocked.await
+        };
+        let replies = run_in_task(FuturesUnordered::from_iter([search]));
+        let limit = Duration::from_secs(30);
+        timeout(limit, has_started).await.unwrap().unwrap();
+        drop(replies);
+        timeout(limit, never_sent.closed()).await.unwrap();
+    }
 
     #[test]
     fn large_reply_is_split_and_only_the_last_part_has_the_summary() {
