@@ -208,7 +208,7 @@ impl Runner<'_> {
     }
 }
 
-/// Shows a prompt and waits for a line. Returns false for `q` and at the end of the input.
+/// Shows a prompt and waits for a line. Returns false for `q` or `quit`, and at the end of the input.
 async fn confirm(prompt: &str) -> bool {
     write_line(&paint(Styles::for_stdout().faint, prompt));
     let (sender, receiver) = oneshot::channel();
@@ -216,7 +216,8 @@ async fn confirm(prompt: &str) -> bool {
     std::thread::spawn(move || {
         let mut line = String::new();
         let has_line = io::stdin().read_line(&mut line).is_ok_and(|num_bytes| num_bytes > 0);
-        let _ = sender.send(has_line && line.trim() != "q"); // the run may have been stopped
+        let wants_to_quit = line.trim_start().starts_with(['q', 'Q']);
+        let _ = sender.send(has_line && !wants_to_quit); // the run may have been stopped
     });
     receiver.await.unwrap_or(false)
 }

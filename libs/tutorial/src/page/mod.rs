@@ -82,6 +82,8 @@ struct Parser {
 
 /// Parses a page. Mistakes are errors, so that a misspelt rule cannot silently weaken a test.
 pub fn parse(name: &str, text: &str) -> Result<Tutorial, ParseError> {
+    // Some editors start a file with a byte order mark.
+    let text = text.trim_start_matches('\u{feff}');
     let mut parser = Parser::default();
     let mut lines = (1..).zip(text.lines());
     while let Some(line) = lines.next() {

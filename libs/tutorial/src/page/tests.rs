@@ -23,6 +23,14 @@ fn page_is_split_into_steps() {
 }
 
 #[test]
+fn byte_order_mark_and_crlf_are_accepted() {
+    let text = format!("\u{feff}{HEADER}```console\n$ a\nb\n```\n").replace('\n', "\r\n");
+    let page = parse("name", &text).unwrap();
+    assert_eq!(page.title, "Title");
+    assert_eq!(page.steps[0].action, run("a", &["b"], Rules::default()));
+}
+
+#[test]
 fn step_comment_applies_to_one_block() {
     let body = "<!-- step: retry status=1 -->\n\n```console\n$ a\n```\n```console\n$ b\n```\n";
     let page = parse_body(body).unwrap();
