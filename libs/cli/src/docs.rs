@@ -1,5 +1,6 @@
 //! The `ax docs` command, which prints the manual that is embedded in the binary.
 
+use crate::error_codes;
 use ax_terminal::out::{fail, line, visible};
 use clap::Args;
 use std::process::ExitCode;
@@ -47,7 +48,10 @@ fn read(wanted: &str) -> Result<String, String> {
     let file = ax_manual::find(path).or_else(|| ax_manual::find(&format!("../{path}")));
     let page = file.and_then(|file| std::str::from_utf8(file.bytes).ok());
     let page = page.ok_or_else(|| not_found(path))?;
-    Ok(section(page, anchor.trim_end_matches('.')).unwrap_or_else(|| page.to_owned()))
+    let anchor = anchor.trim_end_matches('.');
+    // The `doc` field of an error points to a table row, which has no heading.
+    let part = section(page, anchor).or_else(|| error_codes::describe(anchor));
+    Ok(part.unwrap_or_else(|| page.to_owned()))
 }
 
 fn not_found(path: &str) -> String {
@@ -96,6 +100,11 @@ mod tests {
             assert_eq!(read(path).as_deref(), Ok(page), "{path}");
         }
         assert!(read("ARCHITECTURE.md").is_ok());
+    }
+
+    #[test]
+    fn link_from_an_error_prints_only_that_error() {
+        assert!(read("docs/errors.md#ax-s004").unwrap().starts_with("AX-S004"));
     }
 
     #[test]

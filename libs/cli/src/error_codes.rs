@@ -37,6 +37,11 @@ pub fn run(args: &ErrorCodeArgs) -> ExitCode {
     }
 }
 
+/// Returns the text that `ax explain` prints for `code`, or `None` if the code is unknown.
+pub(crate) fn describe(code: &str) -> Option<String> {
+    report(&ErrorCodeArgs { code: Some(code.to_owned()), json: false }).ok()
+}
+
 fn report(args: &ErrorCodeArgs) -> Result<String, String> {
     let all = catalogue();
     let Some(wanted) = &args.code else {
