@@ -24,7 +24,7 @@ struct Hit {
 /// Renders the sections that contain every word of `query`, best first.
 pub(super) fn results(query: &str) -> Markup {
     let lowercase = query.to_ascii_lowercase();
-    let words: Vec<&str> = lowercase.split_whitespace().take(MAX_WORDS).collect();
+    let words: Vec<&str> = lowercase.split_whitespace().map(unquoted).take(MAX_WORDS).collect();
     let hits = find(&words);
     html! {
         h1 { "Search results" }
@@ -50,6 +50,12 @@ pub(super) fn results(query: &str) -> Markup {
             }
         }
     }
+}
+
+/// Removes the quotes that people type out of habit from searching code.
+fn unquoted(word: &str) -> &str {
+    let bare = word.trim_matches(['"', '`']);
+    if bare.is_empty() { word } else { bare }
 }
 
 fn find(words: &[&str]) -> Vec<Hit> {
@@ -105,6 +111,11 @@ mod tests {
     fn error_code_finds_its_own_row_first() {
         let hits = find(&["ax-s004"]);
         assert_eq!((hits[0].entry.path, hits[0].section.anchor.as_str()), ("errors.md", "ax-s004"));
+    }
+
+    #[test]
+    fn quotes_around_words_are_ignored() {
+        assert!(results("\"object store\"").into_string().contains("<mark>object</mark>"));
     }
 
     #[test]
