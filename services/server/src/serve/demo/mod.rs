@@ -35,7 +35,15 @@ pub fn prepare(data: &Path) -> Result<Vec<String>, CodedError> {
         })?;
     }
     let paths = REPOSITORIES.iter().map(|(name, _)| workspace.join(name));
-    Ok(paths.filter(|path| path.exists()).map(|path| path.display().to_string()).collect())
+    let paths: Vec<String> =
+        paths.filter(|path| path.exists()).map(|path| path.display().to_string()).collect();
+    if paths.is_empty() {
+        let message = format!("`{}` exists but has no sample repositories", workspace.display());
+        return Err(CodedError::new(Code::DataFolderUnusable, message)
+            .in_field("cluster.data")
+            .hint("move it away, or choose another directory with --data"));
+    }
+    Ok(paths)
 }
 
 /// Writes to a temporary directory first, so that an interrupted start leaves no partial workspace.
@@ -164,6 +172,13 @@ mod tests {
         fs::write(&readme, "changed").unwrap();
         assert_eq!(prepare(data.path()).unwrap(), repos);
         assert_eq!(fs::read_to_string(readme).unwrap(), "changed");
+    }
+
+    #[test]
+    fn unrelated_demo_directory_is_reported() {
+        let data = tempfile::tempdir().unwrap();
+        fs::create_dir(data.path().join("demo")).unwrap();
+        assert_eq!(prepare(data.path()).unwrap_err().code, Code::DataFolderUnusable);
     }
 
     #[test]
