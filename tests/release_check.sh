@@ -24,12 +24,26 @@ check_planted() { make planted BUG='no-boundary resume-at-end token-ignored resu
 
 # The quick tutorials are part of the end-to-end tests. The runner exits with 3 after it has printed `skipped:`.
 check_tutorials() {
-  local pages page failed=0
+  local pages page programs failed=0
   pages=$(grep -lE '^check: *release' docs/tutorials/*.md) || { echo 'no tutorial has "check: release"'; return 1; }
+  programs=$(mktemp -d)
+  add_tutorial_programs "$programs"
   for page in $pages; do
     "$AX_BIN" tutorial run --check "$page" || [ $? = 3 ] || failed=1
   done
+  rm -r "$programs"
   return "$failed"
+}
+
+# Installs the programs that tutorials require, and extends the PATH. If one is still missing, its tutorials are skipped.
+add_tutorial_programs() {
+  source tests/servers/common.sh
+  source tests/kubernetes/tools.sh # adds the directory of helm to the PATH
+  has helm || tests/kubernetes/install.sh chart
+  has prometheus && has promtool || PATH=$PATH:$(tests/watch/watch.sh install)
+  tests/servers/install.sh etcd haproxy kafka gitea
+  # Under root, the tutorials run Gitea as `nobody`, who cannot read root's cache.
+  [ ! -x "$gitea" ] || { install -m 755 "$gitea" "$1" && chmod 755 "$1" && PATH=$PATH:$1; }
 }
 
 check_kubernetes() {

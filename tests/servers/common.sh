@@ -11,6 +11,7 @@ versitygw_version=v1.8.0
 versitygw_go=1.25      # the oldest Go that builds it
 cargo_deny_version=0.19.0
 mdbook_version=0.5.2
+gitea_version=1.25.5
 terraform_version=1.15.5
 
 servers_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -20,6 +21,7 @@ kafka_archive=$kafka_jars.jsa
 versitygw=$cache/versitygw-$versitygw_version/versitygw
 cargo_deny=$cache/cargo-deny-$cargo_deny_version/bin/cargo-deny
 mdbook=$cache/mdbook-$mdbook_version/bin/mdbook
+gitea=$cache/gitea-$gitea_version/bin/gitea
 linters=$cache/linters-$ruff_version-$mypy_version
 git_servers=$cache/git-servers-1   # sshd and lighttpd, unpacked
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what building and testing need and this machine lacks, and says what and how long.
 #
-#   install.sh [build|browser|headless|linters|deny|mdbook|etcd|kafka|s3|clouds|sshd|https|haproxy|network|tools|perf|all]... (all when nothing is named)
+#   install.sh [build|browser|headless|linters|deny|mdbook|gitea|etcd|kafka|s3|clouds|sshd|https|haproxy|network|tools|perf|all]... (all when nothing is named)
 #
 # Idempotent, and quick when nothing is missing. Debian packages need root or sudo; the rest goes to
 # ${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx} and needs neither.
@@ -184,6 +184,12 @@ install_mdbook() {
   rm -rf "$cache/target-mdbook"
 }
 
+# The code host of two tutorials, which are skipped without it.
+install_gitea() {
+  has gitea || [ -x "$gitea" ] || from_conda "${gitea%/bin/*}" "gitea=$gitea_version" ||
+    say "cannot install Gitea; install micromamba, or put gitea on the PATH"
+}
+
 mkdir -p "$cache"
 # Test processes run side by side and each may find the same thing missing.
 exec 9>"$cache/install.lock"
@@ -191,8 +197,8 @@ flock 9
 [ $# -gt 0 ] || set -- all
 for what in "$@"; do
   case $what in
-    build | browser | headless | linters | deny | mdbook | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
+    build | browser | headless | linters | deny | mdbook | gitea | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
     all) for each in build tools perf etcd haproxy git_servers clouds kafka kafka_archive s3; do "install_$each" 9>&-; done ;;
-    *) die "unknown: $what; known: build browser headless linters deny mdbook etcd kafka s3 clouds sshd https haproxy network tools perf all" ;;
+    *) die "unknown: $what; known: build browser headless linters deny mdbook gitea etcd kafka s3 clouds sshd https haproxy network tools perf all" ;;
   esac
 done
