@@ -57,6 +57,9 @@ const LANES: Lanes = Lanes { local: 64, remote: 8 };
 const RECORDS_TIMEOUT: Duration = Duration::from_secs(2);
 /// Minimum interval between searches for checkpoints that have no registration.
 const ORPHANS_EVERY: Duration = Duration::from_secs(30);
+/// Minimum pause between two reloads of the registrations, per repository. A reload compares all of
+/// them, so without a pause, adding many repositories one by one would take quadratic time.
+const REFRESH_PAUSE_EACH: Duration = Duration::from_micros(40);
 
 /// The ingest role.
 pub struct IngestService {
@@ -167,15 +170,23 @@ impl IngestService {
         let watching = tokio::spawn(losses::watch(self.deps.clone(), lost_tx));
         let mut orphans = tokio::time::interval(ORPHANS_EVERY);
         orphans.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let mut next_refresh = Instant::now();
         loop {
             self.start_due();
             let next = self.scheduler.next_due();
             let wake = self.begun + next.unwrap_or(self.begun.elapsed() + ORPHANS_EVERY);
+            let registrations = async {
+                tokio::time::sleep_until(next_refresh.into()).await;
+                records.changed().await;
+            };
             tokio::select! {
                 () = shutdown.cancelled() => break,
-                change = next_change(records.changed(), &mut filters) => match change {
+                change = next_change(registrations, &mut filters) => match change {
                     Some(filter) => self.set_filter(filter),
-                    None => self.refresh().await,
+                    None => {
+                        self.refresh().await;
+                        next_refresh = Instant::now() + REFRESH_PAUSE_EACH * self.slots.len() as u32;
+                    }
                 },
                 _ = orphans.tick() => {
                     self.find_orphans().await;
