@@ -102,6 +102,11 @@ def all_queries() -> list[str]:
     return words + [query.replace("lang:make ", "lang:makefile ") for query in listed]
 
 
+def read_queries(file: Path) -> list[str]:
+    lines = (line.strip() for line in file.read_text(encoding="utf-8-sig").splitlines())
+    return [line for line in lines if line and not line.startswith("# ")]
+
+
 def comparable(queries: list[str], requests: Requests) -> dict[str, int]:
     """The queries for which both find about as many files, with their numbers of lines."""
     client, lines = Client(), {}
@@ -159,12 +164,13 @@ def main() -> None:
     parser.add_argument("--only", nargs="+", choices=[*MEASURES, "clients"], default=[*MEASURES, "clients"])
     parser.add_argument("--verbose", action="store_true", help="print the times of each query")
     parser.add_argument("--shard-limit", type=int, metavar="N", help="limit Zoekt's first pages to N matches per shard")
+    parser.add_argument("--queries", type=Path, metavar="FILE", help="one query per line (default: queries for Linux)")
     arguments = parser.parse_args()
     addresses = [urllib.parse.urlsplit(url) for url in arguments.servers]
     if any(it.hostname not in ("127.0.0.1", "localhost") for it in addresses):
         parser.error("both servers must be on this machine, as in http://127.0.0.1:7080")
     requests = requests_to(addresses[0].netloc, addresses[1].netloc, arguments.shard_limit)
-    lines = comparable(all_queries(), requests)
+    lines = comparable(read_queries(arguments.queries) if arguments.queries else all_queries(), requests)
     print("| measure | AutomatosX: p50 / p95 / max | Zoekt | share, geometric mean | at worst |\n|---|---|---|---|---|")
     for measure in arguments.only:
         queries = [query for query, num in lines.items() if measure != "every-line" or num <= MAX_LINES]

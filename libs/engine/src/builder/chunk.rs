@@ -18,7 +18,7 @@ use crate::{
     grams::GramSorter,
     layout::sections::SectionWriter,
     segment::{
-        blocks,
+        block_filters, blocks,
         docs::{Interner, flag},
     },
     symbols::{NewSymbol, SymbolWithKind, SymbolsBuilder},
@@ -34,6 +34,7 @@ struct Unit<'a> {
     /// The text from the block's start to the document's end.
     text: &'a [u8],
     len: usize,
+    is_provisional: bool,
 }
 
 impl SegmentBuilder {
@@ -51,7 +52,7 @@ impl SegmentBuilder {
         let units = self.split_blocks(&chunk);
         let before = std::mem::take(&mut self.digests);
         let Self { out, sorters, words, symbols, names, tables, .. } = self;
-        let ((fed, written), (extracted, runs)) = pool.run(|| {
+        let ((fed, written), (extracted, (runs, filters))) = pool.run(|| {
             rayon::join(
                 || {
                     add_names(names, symbols, &mut tables.symbol_kinds);
@@ -60,7 +61,7 @@ impl SegmentBuilder {
                 || {
                     rayon::join(
                         || extract(&chunk, sources, tokenizer, || pool.give_way()),
-                        || sort_grams(sorters, &units),
+                        || rayon::join(|| sort_grams(sorters, &units), || build_filters(&units)),
                     )
                 },
             )
@@ -69,6 +70,7 @@ impl SegmentBuilder {
         for run in runs {
             self.grams.push(&run)?;
         }
+        filters.iter().for_each(|filter| self.block_filters.push(filter));
         let (definitions, digests): (Vec<_>, _) = extracted.into_iter().unzip();
         self.digests = digests;
         self.analyse(&mut chunk, &definitions);
@@ -119,7 +121,12 @@ impl SegmentBuilder {
             let (mut start, mut line) = (0, 0);
             for end in blocks::split(&pending.text) {
                 let text = &pending.text[start..];
-                units.push(Unit { block: self.blocks.num(), text, len: end - start });
+                units.push(Unit {
+                    block: self.blocks.num(),
+                    text,
+                    len: end - start,
+                    is_provisional: pending.is_provisional,
+                });
                 self.blocks.push(record.text.start + start as u64, line, pending.doc);
                 line += blocks::count_lines(&text[..end - start]);
                 start = end;
@@ -174,6 +181,14 @@ fn sort_grams(sorters: &mut [GramSorter], units: &[Unit<'_>]) -> Vec<Vec<u8>> {
         sorter.take_run()
     })
     .collect()
+}
+
+/// Builds the filter of each block. Provisional documents get none, because they are rewritten soon.
+fn build_filters(units: &[Unit<'_>]) -> Vec<Vec<u8>> {
+    let build = |unit: &Unit<'_>| {
+        if unit.is_provisional { Vec::new() } else { block_filters::build(&unit.text[..unit.len]) }
+    };
+    units.par_iter().map(build).collect()
 }
 
 /// Splits the units into `num` runs of about the same number of bytes.

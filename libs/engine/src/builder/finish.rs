@@ -36,6 +36,7 @@ impl SegmentBuilder {
         let write_tables = || {
             add_names(&mut self.names, &mut self.symbols, &mut self.tables.symbol_kinds);
             blocks.write(self.text_bytes, &mut out)?;
+            self.block_filters.write(&mut out)?;
             write_docs(&docs, &mut out)?;
             strings(self.tables).write(&mut out)?;
             keys.write(&mut out)?;

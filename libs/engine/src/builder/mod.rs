@@ -21,6 +21,7 @@ use crate::{
     grams::{GramBuilder, GramSorter},
     layout::{format::section, sections::SectionWriter},
     segment::{
+        block_filters::BlockFiltersBuilder,
         blocks::BlocksBuilder,
         docs::{DocRecord, Interner},
         findings::FindingsBuilder,
@@ -56,6 +57,7 @@ pub struct SegmentBuilder {
     docs: Vec<DocRecord>,
     tables: Tables,
     blocks: BlocksBuilder,
+    block_filters: BlockFiltersBuilder,
     grams: GramBuilder,
     sorters: Vec<GramSorter>,
     tokenizer: Tokenizer,
@@ -109,6 +111,7 @@ impl SegmentBuilder {
             docs: Vec::new(),
             tables: Tables::default(),
             blocks: BlocksBuilder::default(),
+            block_filters: BlockFiltersBuilder::default(),
             grams: GramBuilder::new(&scratch),
             sorters: (0..num_sorters).map(|_| GramSorter::new()).collect(),
             tokenizer: Tokenizer::default(),

@@ -10,6 +10,7 @@
 //! blocks             := block* sentinel              sorted by start; never empty
 //! block              := start:u64 line:u32 doc:u32   about 8 KiB of whole lines from one document,
 //!                                                    or one long line; `line`: preceding newlines
+//! filters/starts, filters/bits                       optional; see `block_filters`
 //! docs               := doc*                         see `docs`
 //! strings            := table{5}                     repositories, languages, encodings,
 //!                                                    branch sets, symbol kinds
@@ -56,6 +57,8 @@ pub(crate) const INDEX_PREFIX: &str = "index/";
 pub(crate) mod section {
     pub(crate) const CONTENT: &str = "content";
     pub(crate) const BLOCKS: &str = "blocks";
+    pub(crate) const FILTER_STARTS: &str = "filters/starts";
+    pub(crate) const FILTER_BITS: &str = "filters/bits";
     pub(crate) const DOCS: &str = "docs";
     pub(crate) const STRINGS: &str = "strings";
     pub(crate) const KEYS: &str = "keys";

@@ -60,6 +60,10 @@ impl LiteralFinder {
         Self::new(literal.into(), false)
     }
 
+    pub(crate) fn needle(&self) -> &[u8] {
+        &self.needle
+    }
+
     pub(crate) fn ignores_case(&self) -> bool {
         self.ignores_case
     }

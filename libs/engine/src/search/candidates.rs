@@ -301,23 +301,26 @@ impl CandidateSelector<'_> {
     /// Returns the units in which a pattern may match, and their documents; `None` means anywhere.
     fn units_with(&self, atom: &TextAtom) -> Result<Option<(BitSet, BitSet)>> {
         let (segment, num_docs) = (&self.part.segment, self.part.segment.docs.num());
+        let filters = segment.block_filters.as_ref();
         let units = if atom.multi_line {
             self.part.docs_with(&atom.grams)?
         } else if atom.grams == GramQuery::All && atom.finder.needs_non_ascii() {
             segment.blocks_outside_ascii()?
         } else if self.part.mask.is_none()
-            && let Some(blocks) = segment.content_grams.evaluate_bitmaps(&atom.grams)?
+            && let Some(mut blocks) = segment.content_grams.evaluate_bitmaps(&atom.grams)?
         {
+            filters.inspect(|filters| filters.narrow_set(&atom.windows, &mut blocks));
             let docs = segment.blocks.docs_for_blocks(&segment.blocks.last_blocks(&blocks));
             return Ok(Some((blocks, BitSet::from_ascending(num_docs, docs))));
         } else {
             self.part.blocks_with(&atom.grams)?
         };
-        let Units::Some(units) = units else { return Ok(None) };
+        let Units::Some(mut units) = units else { return Ok(None) };
         if atom.multi_line {
             let docs = BitSet::from_ascending(num_docs, units);
             return Ok(Some((docs.clone(), docs)));
         }
+        filters.inspect(|filters| filters.narrow_list(&atom.windows, &mut units));
         let docs = BitSet::from_ascending(num_docs, segment.blocks.docs_for_blocks(&units));
         Ok(Some((BitSet::from_ascending(units.last().map_or(0, |last| last + 1), units), docs)))
     }

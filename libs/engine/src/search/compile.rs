@@ -1,7 +1,10 @@
 //! Compiles a query's patterns and their required trigrams, once for all segments.
 
 use super::{finder::Finder, path_filter::PathFilter};
-use crate::{EngineError, PlannedPattern, Result, Stop, builder::languages, rank::Terms};
+use crate::{
+    EngineError, PlannedPattern, Result, Stop, builder::languages, rank::Terms,
+    segment::block_filters::Windows,
+};
 use ax_query::{
     Atom, Expr, FactFilter, Field, LabelFilter, Matcher, Pattern, Query, SizeRange,
     grams::{GramLimits, GramQuery, plan, plan_in_either_case},
@@ -49,6 +52,8 @@ pub(super) enum PlanNode {
 pub(super) struct TextAtom {
     pub(super) finder: Finder,
     pub(super) grams: GramQuery,
+    /// Empty for a regex.
+    pub(super) windows: Windows,
     /// True if a match can contain a line feed, and can therefore span blocks.
     pub(super) multi_line: bool,
     pub(super) in_path: bool,
@@ -222,6 +227,7 @@ impl<'q> Plan<'q> {
         }
         let (finder, grams) = compiled(pattern, self.num_patterns)?;
         let atom = TextAtom {
+            windows: finder.as_literal().map(Windows::of).unwrap_or_default(),
             finder,
             grams,
             multi_line: pattern.multi_line(),

@@ -80,6 +80,15 @@ impl Finder {
         }
     }
 
+    /// Returns the literal that every match equals, apart from its case.
+    pub(super) fn as_literal(&self) -> Option<&[u8]> {
+        match self {
+            Self::Ascii(literal) => Some(literal.needle()),
+            Self::Bytes(finder) => Some(finder.needle()),
+            Self::Regex(_) => None,
+        }
+    }
+
     /// Compiles one of the `num` patterns of a query.
     pub(super) fn new(pattern: &Pattern, num: usize) -> Result<Self> {
         // A regex can turn case sensitivity on or off for parts of itself.

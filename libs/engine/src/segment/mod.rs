@@ -1,5 +1,6 @@
 //! A segment that is open for reading.
 
+pub(crate) mod block_filters;
 pub(crate) mod blocks;
 pub(crate) mod docs;
 pub(crate) mod findings;
@@ -16,6 +17,7 @@ use crate::{
         sections::Sections,
     },
     segment::{
+        block_filters::BlockFilters,
         blocks::Blocks,
         docs::Docs,
         findings::Findings,
@@ -60,6 +62,7 @@ pub struct Segment {
     outside_ascii: OnceLock<Option<BitSet>>,
     pub(crate) content: LazyBytes,
     pub(crate) blocks: Blocks,
+    pub(crate) block_filters: Option<BlockFilters>,
     pub(crate) docs: Docs,
     pub(crate) facts: KnownFacts,
     pub(crate) keys: Keys,
@@ -114,6 +117,7 @@ impl Segment {
             findings: Findings::open(&sections, docs.num())?,
             content_grams: GramIndex::open(&sections, "content", blocks.num())?,
             path_grams: GramIndex::open(&sections, "path", keys.num())?,
+            block_filters: BlockFilters::open(&sections, &blocks)?,
             words: WordIndex::open(&sections)?,
             facts: KnownFacts::new(docs.num()),
             keys,
