@@ -34,6 +34,8 @@ pub struct IngestConfig {
     pub submodule_hosts: Vec<String>,
     /// Maximum number of tree entries read per import. Guards against maliciously nested trees.
     pub max_entries: u64,
+    /// A new plain directory with more files than this is previewed before it is scanned.
+    pub preview_above_files: u64,
     /// Polling interval for local repositories.
     pub local_poll: Duration,
     /// Polling interval for remotes, unless the registration overrides it.
@@ -87,6 +89,7 @@ impl Default for IngestConfig {
             submodules: true,
             submodule_hosts: Vec::new(),
             max_entries: 50_000_000,
+            preview_above_files: 50_000,
             local_poll: Duration::from_millis(500),
             remote_poll: Duration::from_secs(60),
             retry_first: Duration::from_secs(1),

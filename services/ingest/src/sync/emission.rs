@@ -87,12 +87,29 @@ impl Emission<'_> {
         let revision = self.save_intent(step.needs_intent || self.takeover.is_new, &target).await?;
         let result = self.emit(&step, history, job, num_paths, revision).await;
         if let Err(error) = &result {
-            // No batch is in flight any more, but some may have landed after a successor replaced
-            // the checkpoint and dropped this intent. Mark the target as pending again.
-            let lost = matches!(error, IngestError::Log(error) if error.is_loss());
-            mark_pending(self.deps, self.name, &self.log_id, &target, lost).await;
+            self.mark_pending(&target, error).await;
         }
         result
+    }
+
+    /// Emits the files, but leaves the target pending and writes no repository record.
+    pub async fn run_preview(self, step: plan::Emission) -> Result<(), IngestError> {
+        let Prepared { step, job, num_paths, .. } = self.prepare(step).await?;
+        self.control.progress.expect(num_paths.all);
+        let target = Written { state: self.snapshot.target.clone(), as_of: step.as_of };
+        self.save_intent(true, &target).await?;
+        let result = self.emit_files(&job, num_paths).await;
+        if let Err(error) = &result {
+            self.mark_pending(&target, error).await;
+        }
+        result.map(drop)
+    }
+
+    /// Marks the target as pending again after a failure. No batch is in flight any more, but some
+    /// may have landed after a successor replaced the checkpoint and dropped this intent.
+    async fn mark_pending(&self, target: &Written, error: &IngestError) {
+        let lost = matches!(error, IngestError::Log(error) if error.is_loss());
+        mark_pending(self.deps, self.name, &self.log_id, target, lost).await;
     }
 
     /// Counts the paths to emit. If a previously emitted tree is missing, falls back to emitting
@@ -201,14 +218,11 @@ impl Emission<'_> {
         self.takeover.sign(IngestCheckpoint { known_filters, ..checkpoint })
     }
 
-    async fn emit(
+    async fn emit_files(
         &self,
-        step: &plan::Emission,
-        history: BranchHistory,
-        job: Arc<Job>,
+        job: &Arc<Job>,
         num_paths: NumPaths,
-        revision: Option<u64>,
-    ) -> Result<Emitted, IngestError> {
+    ) -> Result<(Counted, Appender), IngestError> {
         let Control { holds_claim, progress, capacity, .. } = self.control;
         let Deps { log, generation, .. } = self.deps;
         let share = capacity.share(num_paths.all, self.known.complete.is_none());
@@ -218,6 +232,19 @@ impl Emission<'_> {
         progress.enter(Phase::Emitting, "");
         let counted =
             emit::run(job.clone(), num_paths, &mut appender, share.memory, progress).await?;
+        Ok((counted, appender))
+    }
+
+    async fn emit(
+        &self,
+        step: &plan::Emission,
+        history: BranchHistory,
+        job: Arc<Job>,
+        num_paths: NumPaths,
+        revision: Option<u64>,
+    ) -> Result<Emitted, IngestError> {
+        let (progress, log) = (&self.control.progress, &self.deps.log);
+        let (counted, mut appender) = self.emit_files(&job, num_paths).await?;
         let totals = match (&self.snapshot.files, self.snapshot.totals) {
             (Some(files), Some(scanned)) => files.totals(scanned),
             _ => add(step.base, &counted),

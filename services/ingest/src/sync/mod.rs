@@ -38,6 +38,7 @@ mod emptied;
 mod incomplete;
 mod last_sync;
 mod pending;
+mod preview;
 mod removal;
 mod report;
 mod takeover;

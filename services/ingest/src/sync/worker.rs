@@ -205,6 +205,10 @@ impl Worker {
         // If only the listing is missing, as after a takeover, the scan must read the files to find
         // out which of them the stream already has.
         let defer_reads = is_new_folder && self.is_first_import(deps).await?;
+        if defer_reads {
+            self.emit_preview(deps, config, control).await?;
+            control.progress.enter(Phase::Scanning, "");
+        }
         let capacity = &control.capacity;
         let _permit = if clones { capacity.import_permit(&control.stop).await } else { None };
         let is_timed = !clones && (self.has_scanned || is_folder);
@@ -226,16 +230,7 @@ impl Worker {
             // Take the fingerprint before the snapshot, so that the next check finds any change in
             // between.
             let fingerprint = Fingerprint::of(source)?;
-            let max_branches = config.max_branches;
-            let limits = Limits {
-                filters: config.filter.stamp(),
-                purged_at_ms: registration.purged.as_ref().map_or(0, |purged| purged.at_ms),
-                ..Limits::new(config.max_file_bytes)
-            };
-            let patterns = &registration.branches;
-            let facts = ax_cluster::registered_facts(&registration);
-            let options =
-                SnapshotOptions { patterns, max_branches, spread, limits, facts, defer_reads };
+            let options = snapshot_options(&config, &registration, spread, defer_reads);
             let mut snapshot = source.snapshot(&options, &stop, &progress)?;
             let is_whole = snapshot.missing.is_empty() && snapshot.lack.is_empty();
             let is_watched = is_watched && is_whole;
@@ -334,7 +329,7 @@ impl Worker {
     /// Fails if a filter was lost, or if the source looks like an empty mount point. Uses the
     /// checkpoint even if it belongs to an earlier change stream, because the index still has that
     /// content.
-    async fn check_safe_to_emit(
+    pub(super) async fn check_safe_to_emit(
         &self,
         deps: &Deps,
         config: &IngestConfig,
@@ -398,6 +393,22 @@ impl Worker {
             tracing::warn!(repo = %self.name, %error, "cannot delete old trees");
         }
     }
+}
+
+pub(super) fn snapshot_options<'a>(
+    config: &IngestConfig,
+    registration: &'a Registration,
+    spread: u32,
+    defer_reads: bool,
+) -> SnapshotOptions<'a> {
+    let limits = Limits {
+        filters: config.filter.stamp(),
+        purged_at_ms: registration.purged.as_ref().map_or(0, |purged| purged.at_ms),
+        ..Limits::new(config.max_file_bytes)
+    };
+    let (patterns, max_branches) = (&registration.branches, config.max_branches);
+    let facts = ax_cluster::registered_facts(registration);
+    SnapshotOptions { patterns, max_branches, spread, limits, facts, defer_reads }
 }
 
 /// Returns the first phase of a scan.

@@ -34,10 +34,11 @@ async fn check_in_sync(fixture: &Fixture, folder: &TempDir, num_files: usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn import_recovers_from_a_kill_at_every_step() {
-    for last_lands in [true, false] {
+    for (last_lands, preview_above_files) in [(true, 100), (false, 100), (true, 5), (false, 5)] {
         for n in 0.. {
             let folder = folder();
-            let fixture = Fixture::new(folder.path());
+            let mut fixture = Fixture::new(folder.path());
+            fixture.config.preview_above_files = preview_above_files;
             let was_killed = killed(&fixture, n, last_lands).await;
             fs::write(folder.path().join("deep/f0"), "changed").unwrap();
             fs::remove_file(folder.path().join("deep/f1")).unwrap();
@@ -64,4 +65,20 @@ async fn imported_folder_is_not_emitted_again_from_an_empty_data_directory() {
     assert_eq!(fixture.sync().await.files_emitted, NUM_FILES as u64);
     fs::remove_dir_all(&fixture.config.data_dir).unwrap();
     check_in_sync(&fixture, &folder, NUM_FILES).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn large_folder_is_previewed_without_a_repository_record() {
+    let folder = folder();
+    let mut fixture = Fixture::new(folder.path());
+    fixture.config.preview_above_files = 5;
+    fixture.sync().await;
+    check_in_sync(&fixture, &folder, NUM_FILES).await;
+    let records = fixture.log.records();
+    let changes: Vec<_> =
+        records.iter().map(|(_, record)| codec::decode(record).unwrap()).collect();
+    let num_changes = |path: &str| changes.iter().filter(|change| change.key.path == path).count();
+    assert_eq!((num_changes("deep/f0"), num_changes("deep/f1")), (2, 1));
+    let is_record = |change: &&ax_model::Change| matches!(&change.body, ChangeBody::Repository(info) if !info.is_copy);
+    assert_eq!(changes.iter().filter(is_record).count(), 1);
 }

@@ -33,6 +33,7 @@ use ax_model::{ContentHash, RepoName};
 use gix::ObjectId;
 use scan::Scanner;
 use std::{
+    cell::Cell,
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -88,26 +89,14 @@ impl DirectorySource {
             renewal.add(folder, Interest::Files);
             renewal.is_whole()
         };
-        self.walk(watch, |_| {});
+        walk(&self.root, &self.exclude, watch, |_| {});
     }
 
-    /// Visits the directories that a scan reads, until `enter` returns false. Calls `found` with
-    /// the number of files in each.
-    fn walk(&self, mut enter: impl FnMut(&Path) -> bool, mut found: impl FnMut(u64)) {
-        let mut folders = Vec::from_iter(self.root.canonicalize().ok());
-        while let Some(folder) = folders.pop().filter(|folder| enter(folder)) {
-            let mut num_files = 0;
-            for entry in std::fs::read_dir(&folder).into_iter().flatten().flatten() {
-                let (name, path) = (entry.file_name(), entry.path());
-                match entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                    _ if name == ".git" => {}
-                    true if self.exclude.contains(&path) => {}
-                    true => folders.push(path),
-                    false => num_files += 1,
-                }
-            }
-            found(num_files);
-        }
+    /// Checks whether a directory has more than `limit` files, without visiting the others.
+    pub fn has_more_files_than(root: &Path, limit: u64) -> bool {
+        let total = Cell::new(0);
+        walk(root, &[], |_| total.get() <= limit, |num_files| total.set(total.get() + num_files));
+        total.get() > limit
     }
 
     /// Returns true if there is no listing yet, so every file has to be read.
@@ -133,17 +122,45 @@ impl DirectorySource {
         stop: &AtomicBool,
         progress: &Progress,
     ) -> Result<Snapshot, SourceError> {
+        let root = self.readable_root()?;
+        if !self.listing.exists() {
+            // The first scan is slow, so count the files first in order to report progress.
+            let is_running = |_: &Path| !stop.load(Ordering::Relaxed);
+            walk(&root, &self.exclude, is_running, |num_files| progress.found(num_files));
+        }
+        self.snapshot_with(Scanner::new(self, options.defer_reads, stop, progress)?, root, options)
+    }
+
+    /// Like [`Self::snapshot`], but with only the first `max_files` files, and without progress.
+    pub fn partial_snapshot(
+        &self,
+        name: &RepoName,
+        options: &SnapshotOptions<'_>,
+        max_files: u64,
+        stop: &AtomicBool,
+    ) -> Result<Snapshot, SourceError> {
+        let (root, progress) = (self.readable_root()?, Progress::new(name.clone(), 0));
+        let scanner = Scanner::new(self, options.defer_reads, stop, &progress)?;
+        self.snapshot_with(scanner.limited_to(max_files), root, options)
+    }
+
+    fn readable_root(&self) -> Result<PathBuf, SourceError> {
         let vanished = |error: std::io::Error| SourceError::Vanished {
             place: self.root.display().to_string(),
             reason: error.to_string(),
         };
         let root = self.root.canonicalize().map_err(vanished)?;
         std::fs::read_dir(&root).map_err(vanished)?;
-        if !self.listing.exists() {
-            // The first scan is slow, so count the files first in order to report progress.
-            self.walk(|_| !stop.load(Ordering::Relaxed), |num_files| progress.found(num_files));
-        }
-        let scanned = Scanner::new(self, options.defer_reads, stop, progress)?.scan(&root)?;
+        Ok(root)
+    }
+
+    fn snapshot_with(
+        &self,
+        scanner: Scanner<'_>,
+        root: PathBuf,
+        options: &SnapshotOptions<'_>,
+    ) -> Result<Snapshot, SourceError> {
+        let scanned = scanner.scan(&root)?;
         let branch = BranchAt { name: String::new(), commit: String::new(), tree: scanned.tree };
         Ok(Snapshot {
             target: RepositoryState {
@@ -162,6 +179,30 @@ impl DirectorySource {
             missing: Vec::new(),
             files: Some(Arc::new(LiveFiles::new(root, scanned.deferred))),
         })
+    }
+}
+
+/// Visits the directories that a scan reads, until `enter` returns false. Calls `found` with
+/// the number of files in each.
+fn walk(
+    root: &Path,
+    exclude: &[PathBuf],
+    mut enter: impl FnMut(&Path) -> bool,
+    mut found: impl FnMut(u64),
+) {
+    let mut folders = Vec::from_iter(root.canonicalize().ok());
+    while let Some(folder) = folders.pop().filter(|folder| enter(folder)) {
+        let mut num_files = 0;
+        for entry in std::fs::read_dir(&folder).into_iter().flatten().flatten() {
+            let (name, path) = (entry.file_name(), entry.path());
+            match entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                _ if name == ".git" => {}
+                true if exclude.contains(&path) => {}
+                true => folders.push(path),
+                false => num_files += 1,
+            }
+        }
+        found(num_files);
     }
 }
 

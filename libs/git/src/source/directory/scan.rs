@@ -52,6 +52,7 @@ pub struct Scanner<'a> {
     newest_ms: i64,
     defer_reads: bool,
     num_deferred: usize,
+    max_files: u64,
 }
 
 impl<'a> Scanner<'a> {
@@ -75,7 +76,13 @@ impl<'a> Scanner<'a> {
             newest_ms: 0,
             defer_reads,
             num_deferred: 0,
+            max_files: u64::MAX,
         })
+    }
+
+    /// Makes the scan omit all files after the first `max_files`.
+    pub fn limited_to(self, max_files: u64) -> Self {
+        Self { max_files, ..self }
     }
 
     /// Scans everything under `root`.
@@ -104,6 +111,9 @@ impl<'a> Scanner<'a> {
         }
         let mut entries = Vec::new();
         for (name, path, meta) in children(dir) {
+            if self.totals.num_files >= self.max_files {
+                break;
+            }
             let mut full = prefix.clone();
             full.extend_from_slice(&name);
             if let Some((mode, id)) = self.entry(&path, full, &meta)? {

@@ -1,0 +1,76 @@
+//! Makes the first files of a large plain directory searchable before the directory is scanned.
+//!
+//! An emission needs the complete tree, and a scan of half a million files takes over ten seconds.
+//! The **preview** emits a tree of the first few files, but writes neither the repository record nor
+//! a complete checkpoint. It therefore looks like an interrupted emission: the repository is still
+//! reported as not indexed, and the full emission replaces the preview's files.
+
+use super::{
+    control::Control,
+    deps::Deps,
+    emission::Emission,
+    takeover::Takeover,
+    worker::{Worker, snapshot_options},
+};
+use crate::{
+    IngestConfig, IngestError,
+    plan::{self, Known, Step},
+    purged_blobs,
+};
+use ax_ingest_git::{progress::Phase, source::directory::DirectorySource};
+use ax_model::now_ms;
+use ax_telemetry::try_blocking;
+use std::path::Path;
+
+/// The ratio of `IngestConfig::preview_above_files` to the number of files in a preview.
+const FILES_PER_PREVIEWED: u64 = 25;
+
+impl Worker {
+    /// Emits a preview if the directory is large and has no checkpoint.
+    pub(super) async fn emit_preview(
+        &self,
+        deps: &Deps,
+        config: &IngestConfig,
+        control: &Control,
+    ) -> Result<(), IngestError> {
+        let (name, registration) = (self.name().clone(), self.registration().clone());
+        let spread = deps.effective_spread(config, &registration);
+        let (settings, stop) = (config.clone(), control.stop.clone());
+        let scanning = try_blocking(move || {
+            let root = Path::new(&registration.source);
+            let min_files = settings.preview_above_files;
+            if !DirectorySource::has_more_files_than(root, min_files) {
+                return Ok::<_, IngestError>(None);
+            }
+            let source = DirectorySource::open(&settings.source_config(), &name, root)?;
+            let options = snapshot_options(&settings, &registration, spread, true);
+            let num_files = min_files.div_ceil(FILES_PER_PREVIEWED);
+            Ok(Some(source.partial_snapshot(&name, &options, num_files, &stop)?))
+        });
+        let Some(snapshot) = scanning.await? else { return Ok(()) };
+        if deps.records.load(self.name()).await?.is_some() {
+            return Ok(());
+        }
+        self.check_safe_to_emit(deps, config, &snapshot, None).await?;
+        let known = Known::default();
+        let Step::Emit(step) = plan::plan(&known, &snapshot.target, now_ms()) else {
+            return Ok(());
+        };
+        let emission = Emission {
+            takeover: Takeover::of(deps.records.holder(), None, now_ms()),
+            deps,
+            config,
+            control,
+            name: self.name(),
+            source: &self.registration().source,
+            purged: purged_blobs::purged_blob_ids(self.registration()),
+            snapshot,
+            log_id: deps.log.log_id().await?,
+            known,
+            stored: None,
+        };
+        emission.run_preview(step).await?;
+        control.progress.enter(Phase::Diffing, ""); // resets the counts
+        Ok(())
+    }
+}
