@@ -127,6 +127,13 @@ impl Progress {
         self.bytes_done.fetch_add(num_bytes, Ordering::Relaxed);
     }
 
+    /// Sets all counts to zero.
+    pub fn reset_counts(&self) {
+        for count in [&self.files_done, &self.files_total, &self.bytes_done] {
+            count.store(0, Ordering::Relaxed);
+        }
+    }
+
     /// Returns the number of files and bytes acknowledged so far.
     pub fn done(&self) -> (u64, u64) {
         (self.files_done.load(Ordering::Relaxed), self.bytes_done.load(Ordering::Relaxed))

@@ -94,6 +94,7 @@ impl Emission<'_> {
 
     /// Emits the files, but leaves the target pending and writes no repository record.
     pub async fn run_preview(self, step: plan::Emission) -> Result<(), IngestError> {
+        self.deps.log.bounds(self.deps.router.home_of_repo(self.name)).await?; // as in `run`
         let Prepared { step, job, num_paths, .. } = self.prepare(step).await?;
         self.control.progress.expect(num_paths.all);
         let target = Written { state: self.snapshot.target.clone(), as_of: step.as_of };

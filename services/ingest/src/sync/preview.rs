@@ -17,7 +17,7 @@ use crate::{
     plan::{self, Known, Step},
     purged_blobs,
 };
-use ax_ingest_git::{progress::Phase, source::directory::DirectorySource};
+use ax_ingest_git::source::directory::DirectorySource;
 use ax_model::now_ms;
 use ax_telemetry::try_blocking;
 use std::path::Path;
@@ -33,24 +33,29 @@ impl Worker {
         config: &IngestConfig,
         control: &Control,
     ) -> Result<(), IngestError> {
+        if deps.records.load(self.name()).await?.is_some() {
+            return Ok(());
+        }
         let (name, registration) = (self.name().clone(), self.registration().clone());
         let spread = deps.effective_spread(config, &registration);
         let (settings, stop) = (config.clone(), control.stop.clone());
         let scanning = try_blocking(move || {
             let root = Path::new(&registration.source);
+            if !root.is_dir() {
+                return Ok(None); // the full scan reports this
+            }
             let min_files = settings.preview_above_files;
-            if !DirectorySource::has_more_files_than(root, min_files) {
+            let source = DirectorySource::open(&settings.source_config(), &name, root)?;
+            if !source.has_more_files_than(min_files) {
                 return Ok::<_, IngestError>(None);
             }
-            let source = DirectorySource::open(&settings.source_config(), &name, root)?;
             let options = snapshot_options(&settings, &registration, spread, true);
             let num_files = min_files.div_ceil(FILES_PER_PREVIEWED);
             Ok(Some(source.partial_snapshot(&name, &options, num_files, &stop)?))
         });
-        let Some(snapshot) = scanning.await? else { return Ok(()) };
-        if deps.records.load(self.name()).await?.is_some() {
+        let Some(snapshot) = self.within_timeout(config, control, scanning).await? else {
             return Ok(());
-        }
+        };
         self.check_safe_to_emit(deps, config, &snapshot, None).await?;
         let known = Known::default();
         let Step::Emit(step) = plan::plan(&known, &snapshot.target, now_ms()) else {
@@ -70,7 +75,7 @@ impl Worker {
             stored: None,
         };
         emission.run_preview(step).await?;
-        control.progress.enter(Phase::Diffing, ""); // resets the counts
+        control.progress.reset_counts();
         Ok(())
     }
 }

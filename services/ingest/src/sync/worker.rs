@@ -191,7 +191,7 @@ impl Worker {
     ) -> Result<Scan, IngestError> {
         let spread = deps.effective_spread(config, &self.registration);
         let (shared, registration) = (self.source.clone(), self.registration.clone());
-        let (name, stop, limit) = (self.name.clone(), control.stop.clone(), config.fetch_timeout);
+        let (name, stop) = (self.name.clone(), control.stop.clone());
         let remote =
             matches!(SourceLocation::parse(&registration.source), Ok(SourceLocation::Remote(_)));
         let clones = remote && Mirror::is_fresh(&config.data_dir, &name, &registration.source);
@@ -212,7 +212,7 @@ impl Worker {
         let capacity = &control.capacity;
         let _permit = if clones { capacity.import_permit(&control.stop).await } else { None };
         let is_timed = !clones && (self.has_scanned || is_folder);
-        let (config, watcher) = (config.clone(), control.watcher.clone());
+        let (settings, watcher) = (config.clone(), control.watcher.clone());
         let progress = control.progress.clone();
         let scanning = try_blocking(move || {
             let started = Instant::now();
@@ -222,15 +222,17 @@ impl Worker {
             };
             let source = match &mut *shared {
                 Some(source) => source,
-                none => {
-                    none.insert(Source::open(&config.source_config(), &name, &registration.source)?)
-                }
+                none => none.insert(Source::open(
+                    &settings.source_config(),
+                    &name,
+                    &registration.source,
+                )?),
             };
             let is_watched = watch(watcher.as_deref(), &name, source);
             // Take the fingerprint before the snapshot, so that the next check finds any change in
             // between.
             let fingerprint = Fingerprint::of(source)?;
-            let options = snapshot_options(&config, &registration, spread, defer_reads);
+            let options = snapshot_options(&settings, &registration, spread, defer_reads);
             let mut snapshot = source.snapshot(&options, &stop, &progress)?;
             let is_whole = snapshot.missing.is_empty() && snapshot.lack.is_empty();
             let is_watched = is_watched && is_whole;
@@ -240,6 +242,17 @@ impl Worker {
             let took = if is_timed { started.elapsed() } else { Duration::ZERO };
             Ok(Scan { snapshot, fingerprint, is_watched, took })
         });
+        self.within_timeout(config, control, scanning).await
+    }
+
+    /// Waits for a scan, and stops it if it exceeds the fetch timeout.
+    pub(super) async fn within_timeout<T>(
+        &self,
+        config: &IngestConfig,
+        control: &Control,
+        scanning: impl Future<Output = Result<T, IngestError>>,
+    ) -> Result<T, IngestError> {
+        let limit = config.fetch_timeout;
         match tokio::time::timeout(limit, scanning).await {
             Ok(scanned) => scanned,
             Err(_) => {

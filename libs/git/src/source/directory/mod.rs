@@ -92,10 +92,15 @@ impl DirectorySource {
         walk(&self.root, &self.exclude, watch, |_| {});
     }
 
-    /// Checks whether a directory has more than `limit` files, without visiting the others.
-    pub fn has_more_files_than(root: &Path, limit: u64) -> bool {
+    /// Checks whether the directory has more than `limit` files, without visiting the others.
+    pub fn has_more_files_than(&self, limit: u64) -> bool {
         let total = Cell::new(0);
-        walk(root, &[], |_| total.get() <= limit, |num_files| total.set(total.get() + num_files));
+        walk(
+            &self.root,
+            &self.exclude,
+            |_| total.get() <= limit,
+            |num_files| total.set(total.get() + num_files),
+        );
         total.get() > limit
     }
 
