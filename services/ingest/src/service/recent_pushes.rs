@@ -19,7 +19,9 @@ use tokio::sync::mpsc;
 
 /// Minimum pause between two passes.
 const PAUSE: Duration = Duration::from_millis(250);
-/// The pause is at least this many times as long as the previous pass.
+/// Maximum pause. The first pass reads from a cold disk, and can take many seconds.
+const MAX_PAUSE: Duration = Duration::from_secs(2);
+/// Within those limits, the pause is this many times as long as the previous pass.
 const PAUSE_PER_PASS: u32 = 9;
 /// Number of repositories to kick in each pass.
 const KICKS_PER_PASS: usize = 8;
@@ -60,7 +62,7 @@ async fn kick_until_checked(shared: Arc<Shared>, kicks: mpsc::Sender<CheckReques
             // If the queue is full, the next pass tries again.
             _ = kicks.try_send(CheckRequest { name, cause: None, discard: None });
         }
-        tokio::time::sleep(PAUSE.max(started.elapsed() * PAUSE_PER_PASS)).await;
+        tokio::time::sleep((started.elapsed() * PAUSE_PER_PASS).clamp(PAUSE, MAX_PAUSE)).await;
     }
 }
 
