@@ -26,7 +26,11 @@ can_mount() { "${namespace[@]}" mount -t tmpfs -o size=1m tmpfs "${TMPDIR:-/tmp}
 can_profile() { perf record -e cpu-clock:u -o /dev/null true; }
 is_not_root() { [ "$(id -u)" != 0 ]; }
 
-run cargo test --workspace --tests --no-fail-fast
+# Cargo prints a failure's message when its test program ends, which can be thousands of lines before the end of the run.
+# The messages are therefore repeated at the end.
+output=$(mktemp)
+trap 'rm -f "$output"' EXIT
+cargo test --workspace --tests --no-fail-fast | tee "$output" || failed+=('cargo test --workspace --tests')
 run cargo test --workspace --doc
 run_if can_mount 'permission to mount a file system' e2e bad_input::disks::a_full_disk_stops_nothing_but_writing "${namespace[@]}"
 run_if can_profile 'a working perf' e2e perf::cpu_profile_is_drawn_as_a_flame_graph
@@ -36,6 +40,7 @@ run tests/browser/run.sh test
 echo
 [ ${#skipped[@]} = 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
 if [ ${#failed[@]} -gt 0 ]; then
+  grep -A 12 '^thread .* panicked at' "$output" | cut -c 1-500 | head -n 100 || true
   printf 'FAILED: %s\n' "${failed[@]}"
   exit 1
 fi

@@ -8,6 +8,7 @@
 # Everything lives in one folder, ${AX_CLUSTER:-.cluster}: a log and a pid per process, data, configs.
 # Ports follow ${AX_CLUSTER_PORT:-7080}: the front is that port itself, the others come after 10000 more.
 set -euo pipefail
+PATH=$PATH:/usr/sbin # Debian installs HAProxy there.
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
 servers=$root/tests/servers
@@ -21,7 +22,11 @@ key=automatosx secret=automatosx-secret
 say() { printf '%s\n' "$*" >&2; }
 die() { say "cluster: $*"; exit 1; }
 pid_of() { cat "$home/pids/$1" 2>/dev/null || true; }
-alive() { local pid; pid=$(pid_of "$1"); [ -n "$pid" ] && kill -0 "$pid" 2>/dev/null; }
+# `kill -0` would also accept a zombie, and the init process of a container can take seconds to reap one.
+alive() {
+  local pid; pid=$(pid_of "$1")
+  [ -n "$pid" ] && grep -qs '^State:\s[^ZX]' "/proc/$pid"/task/*/status
+}
 
 port_of() {
   case $1 in
@@ -166,6 +171,16 @@ signal() {
   kill "-$1" "$pid"
 }
 
+# Returns once the process has exited, so that `start` can follow at once.
+kill_and_wait() {
+  local deadline=$((SECONDS + 30))
+  signal KILL "$1"
+  while alive "$1"; do
+    [ $SECONDS -lt $deadline ] || die "$1 is still running 30 s after SIGKILL"
+    sleep 0.05
+  done
+}
+
 down() {
   local name deadline=$((SECONDS + 10))
   for ((i = ${#names[@]} - 1; i >= 0; i--)); do alive "${names[i]}" && signal TERM "${names[i]}"; done
@@ -192,7 +207,7 @@ case $1 in
   up) up ;;
   down) down ;;
   status) status ;;
-  kill) signal KILL "${2:?which process?}" ;;
+  kill) kill_and_wait "${2:?which process?}" ;;
   stop) signal TERM "${2:?which process?}" ;;
   pause) signal STOP "${2:?which process?}" ;;
   resume) signal CONT "${2:?which process?}" ;;

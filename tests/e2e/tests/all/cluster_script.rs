@@ -18,6 +18,8 @@ const SHOWN_WITHIN: Duration = Duration::from_secs(180);
 /// The ports behind the front start this much after it.
 const BEHIND: u16 = 10_000;
 const NUM_BEHIND: u16 = 13;
+/// The HTTP ports of `query-1` and `query-2`, relative to [`BEHIND`].
+const QUERY_NODES: [u16; 2] = [9, 11];
 const FILES: u64 = 5;
 
 /// The script with a folder and ports of its own. Dropping it stops what it started.
@@ -56,6 +58,15 @@ impl Script {
         let (succeeded, printed) = self.run(args).await?;
         ensure!(succeeded, "{args:?}: {printed}");
         Ok(printed)
+    }
+
+    async fn wait_until_node_has_all_files(&self, behind: u16) -> anyhow::Result<()> {
+        let node = Api::new(format!("http://127.0.0.1:{}", self.front + BEHIND + behind))?;
+        eventually(SHOWN_WITHIN, "the node finds all files", async || {
+            ensure!(node.count("content:script_needle").await? == FILES, "not all files");
+            Ok(())
+        })
+        .await
     }
 
     /// The processes that it started, by name.
@@ -121,7 +132,7 @@ async fn a_cluster_by_script_survives_a_kill_and_leaves_nothing_behind() {
         repo.write(&format!("{number}.txt"), "script_needle\n").unwrap();
     }
     repo.commit("first").await.unwrap();
-    by_the_client(&base, &repo).await.unwrap();
+    by_the_client(&script, &base, &repo).await.unwrap();
     metrics_are_as_documented(&script).await.unwrap();
     a_node_is_killed(&script, &base).await.unwrap();
 
@@ -148,10 +159,14 @@ async fn a_taken_port_is_named(script: &Script) -> anyhow::Result<()> {
 }
 
 /// Added and searched by the commands that `up` prints.
-async fn by_the_client(base: &str, repo: &GitRepo) -> anyhow::Result<()> {
+async fn by_the_client(script: &Script, base: &str, repo: &GitRepo) -> anyhow::Result<()> {
     let source = repo.path().display().to_string();
     let added = ax::client(base, &["repos", "add", &source, "--wait"]).await?;
     ensure!(added.status.success(), "{added:?}");
+    // `--wait` waits for one query node, and the balancer can send the next request to the other.
+    for behind in QUERY_NODES {
+        script.wait_until_node_has_all_files(behind).await?;
+    }
     let found = ax::client(base, &["search", "content:script_needle", "--count"]).await?;
     let printed = String::from_utf8_lossy(&found.stdout).into_owned();
     ensure!(found.status.success() && printed.contains(&FILES.to_string()), "{found:?}");
@@ -199,12 +214,7 @@ async fn a_node_is_killed(script: &Script, base: &str) -> anyhow::Result<()> {
     let line = status.lines().find(|line| line.starts_with("query-1 ")).context("a line")?;
     ensure!(line.contains("down"), "{status}");
     script.ok(&["start", "query-1"]).await?;
-    let own = Api::new(format!("http://127.0.0.1:{}", script.front + BEHIND + 9))?;
-    eventually(SHOWN_WITHIN, "the node answers again", async || {
-        ensure!(own.count("content:script_needle").await? == FILES, "not all files");
-        Ok(())
-    })
-    .await?;
+    script.wait_until_node_has_all_files(QUERY_NODES[0]).await?;
     probe.answers_more(20).await?;
     probe.check()
 }
