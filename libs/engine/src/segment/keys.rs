@@ -234,6 +234,26 @@ impl Keys {
         Err(low)
     }
 
+    /// Returns the indexes of the keys that `other` also has. Both lists skip ahead in turn, so
+    /// segments that contain different repositories are compared without visiting every key.
+    pub(crate) fn shared_with(&self, other: &Self) -> Vec<u32> {
+        let (mut shared, mut ours, mut theirs) = (Vec::new(), 0, 0);
+        while ours < self.num && theirs < other.num {
+            match self.seek(other.bytes(theirs), ours) {
+                Ok(found) => {
+                    shared.push(found);
+                    (ours, theirs) = (found + 1, theirs + 1);
+                }
+                Err(next) if next < self.num => {
+                    let (Ok(skipped) | Err(skipped)) = other.seek(self.bytes(next), theirs + 1);
+                    (ours, theirs) = (next, skipped);
+                }
+                Err(_) => break,
+            }
+        }
+        shared
+    }
+
     /// Returns the index range of the keys that start with `prefix`.
     pub(crate) fn with_prefix(&self, prefix: &[u8]) -> Range<u32> {
         let first = self.seek(prefix, 0).unwrap_or_else(|place| place);

@@ -19,17 +19,17 @@ pub(crate) struct CurrentRepositories {
 }
 
 impl CurrentRepositories {
-    /// Returns the records that result from adding a newer segment.
-    pub(crate) fn with_newer(&self, segment: &Segment) -> Self {
+    /// Applies the records and deletions of a newer segment. Copies the records only if they are
+    /// shared.
+    pub(crate) fn add_newer(&mut self, segment: &Segment) {
         if segment.deletions.is_empty() && segment.repositories.is_empty() {
-            return self.clone();
+            return;
         }
-        let mut repos = BTreeMap::clone(&self.repos);
+        let repos = Arc::make_mut(&mut self.repos);
         segment.deleted_repositories().for_each(|repo| drop(repos.remove(repo.as_str())));
         for info in &segment.repositories {
             repos.insert(info.name.clone(), Arc::new(info.clone()));
         }
-        Self { repos: Arc::new(repos) }
     }
 
     /// Returns the `as_of` number of the last rewrite of `repo`, or zero if it was never rewritten.

@@ -9,10 +9,8 @@ pub(crate) mod each_definition;
 pub(crate) mod mask;
 
 use crate::{
-    FileView, LiveDoc, Mask, Result, Segment, SkippedDoc, Stats,
-    segment::{docs::DocRecord, keys::KeyKind},
-    snapshot::current_repositories::CurrentRepositories,
-    util::bit_set::BitSet,
+    FileView, LiveDoc, Mask, Result, Segment, SkippedDoc, Stats, segment::docs::DocRecord,
+    snapshot::current_repositories::CurrentRepositories, util::bit_set::BitSet,
 };
 use ax_model::{DocKey, RepoName, RepositoryInfo};
 use std::{collections::BTreeSet, sync::Arc};
@@ -37,30 +35,30 @@ pub(crate) struct LiveSegment {
 impl Snapshot {
     /// Creates a snapshot from `segments`, which must be ordered oldest first.
     pub fn new(segments: Vec<Arc<Segment>>) -> Result<Self> {
-        segments
-            .into_iter()
-            .try_fold(Self::default(), |snapshot, segment| snapshot.with_newer(segment))
+        Ok(Self::default().extended(segments))
     }
 
-    /// Returns a snapshot with a newer segment added. Looks up each new key in every older segment.
-    /// Live document sets that do not change are shared with this snapshot.
+    /// Returns a snapshot with a newer segment added. Live document sets that do not change are
+    /// shared with this snapshot.
     pub fn with_newer(&self, segment: Arc<Segment>) -> Result<Self> {
-        let repositories = self.repositories.with_newer(&segment);
-        let rewritten = self.repositories.rewritten_by(&segment);
-        let superseded =
-            |part: &LiveSegment| part.superseded_by(&segment, &repositories, &rewritten);
-        let mut parts: Vec<LiveSegment> = self.parts.iter().map(superseded).collect();
-        let mut live = BitSet::all(segment.docs.num());
-        segment.dead.iter().for_each(|doc| live.remove(*doc));
-        let rewritten = CurrentRepositories::default().rewritten_by(&segment);
-        segment.older_than(&rewritten).for_each(|doc| live.remove(doc));
-        parts.push(LiveSegment {
-            segment,
-            live: Arc::new(live),
-            repositories: repositories.clone(),
-            mask: None,
-        });
-        Ok(Self { parts, repositories })
+        Ok(self.clone().extended([segment]))
+    }
+
+    fn extended(mut self, segments: impl IntoIterator<Item = Arc<Segment>>) -> Self {
+        for segment in segments {
+            let rewritten = self.repositories.rewritten_by(&segment);
+            self.repositories.add_newer(&segment);
+            self.parts.iter_mut().for_each(|part| part.remove_superseded(&segment, &rewritten));
+            let mut live = BitSet::all(segment.docs.num());
+            segment.dead.iter().for_each(|doc| live.remove(*doc));
+            let rewritten = CurrentRepositories::default().rewritten_by(&segment);
+            segment.older_than(&rewritten).for_each(|doc| live.remove(doc));
+            let (live, repositories) = (Arc::new(live), CurrentRepositories::default());
+            self.parts.push(LiveSegment { segment, live, repositories, mask: None });
+        }
+        // Sharing the records any earlier would make each segment copy them.
+        self.parts.iter_mut().for_each(|part| part.repositories = self.repositories.clone());
+        self
     }
 
     /// Returns the segments, oldest first.
@@ -189,37 +187,18 @@ impl Snapshot {
 }
 
 impl LiveSegment {
-    /// Returns a copy of this part without the documents that a newer segment supersedes.
-    fn superseded_by(
-        &self,
-        newer: &Segment,
-        repositories: &CurrentRepositories,
-        rewritten: &[(&RepoName, u32)],
-    ) -> Self {
+    /// Removes the documents that a newer segment supersedes.
+    fn remove_superseded(&mut self, newer: &Segment, rewritten: &[(&RepoName, u32)]) {
         let older = &self.segment.keys;
-        let mut killed: Vec<u32> = self.segment.older_than(rewritten).collect();
-        let mut place = 0;
-        for key in 0..newer.keys.num() {
-            let bytes = newer.keys.bytes(key);
-            if newer.keys.kind(key) == KeyKind::RepositoryDeleted {
-                killed.extend(older.with_prefix(bytes).flat_map(|place| older.docs(place)));
-                continue;
-            }
-            match older.seek(bytes, place) {
-                Ok(found) => {
-                    killed.extend(older.docs(found));
-                    place = found;
-                }
-                Err(next) => place = next,
+        let deleted =
+            newer.deletions.iter().flat_map(|key| older.with_prefix(newer.keys.bytes(*key)));
+        let keys = deleted.chain(older.shared_with(&newer.keys));
+        let docs = keys.flat_map(|key| older.docs(key)).chain(self.segment.older_than(rewritten));
+        for doc in docs {
+            if self.live.has(doc) {
+                Arc::make_mut(&mut self.live).remove(doc);
             }
         }
-        killed.retain(|doc| self.live.has(*doc));
-        let mut live = Arc::clone(&self.live);
-        if !killed.is_empty() {
-            let live = Arc::make_mut(&mut live);
-            killed.into_iter().for_each(|doc| live.remove(doc));
-        }
-        Self { live, repositories: repositories.clone(), ..self.clone() }
     }
 
     /// Returns the key's live documents in this part, if there are any.

@@ -171,3 +171,34 @@ fn words_in_single_blocks_of_many_texts_agree() {
         agrees(&texts, query).unwrap();
     }
 }
+
+/// Block filters treat phrases and very long lines specially. Frequent trigrams have bitmaps and
+/// rare ones have lists, and each kind is filtered by different code.
+#[test]
+fn phrases_and_names_in_very_long_lines_agree() {
+    const WORDS: [&str; 8] = ["for", "this", "are", "that", "With", "some_name", "other", "x"];
+    let mut seed = 1u32;
+    let mut prose = |num_words: usize, per_line: usize| {
+        let mut text = String::new();
+        for at in 1..=num_words {
+            seed = seed.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+            text += WORDS[(seed >> 29) as usize];
+            text.push(if at % per_line == 0 { '\n' } else { ' ' });
+        }
+        text
+    };
+    let mut texts: Vec<String> = (0..30).map(|_| prose(8_000, 9)).collect();
+    texts.extend((0..3).map(|_| prose(10_000, usize::MAX)));
+    texts[7] += " quickly jumping zebra rareIdentifier";
+    texts[31] += " quickly jumping zebra rareIdentifier some_name_other";
+    let texts: Vec<_> = texts.into_iter().map(String::into_bytes).collect();
+    for literal in [
+        "for this are that with other",
+        "quickly jumping zebra",
+        "rareidentifier",
+        "some_name_other",
+        "some_name",
+    ] {
+        agrees(&texts, &format!("case:no content:\"{literal}\"")).unwrap();
+    }
+}
