@@ -71,6 +71,11 @@ impl Generations {
         self.in_states(&[State::Following, State::Frozen])
     }
 
+    /// Returns the generations that have been dropped.
+    pub fn dropped(&self) -> Vec<Generation> {
+        self.in_states(&[State::Dropped]).into_iter().map(|it| it.generation).collect()
+    }
+
     /// Returns the generation that serves queries.
     pub fn served(&self) -> Sharding {
         self.served_at(i64::MAX).unwrap_or(Sharding::first(self.0.partitions))

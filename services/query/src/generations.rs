@@ -140,7 +140,9 @@ impl OpenGenerations {
 impl Keeper {
     async fn follow(mut self, servings: OpenGenerations) {
         loop {
-            save(&self.shared.config, &self.shared.generations.now()).await;
+            let generations = self.shared.generations.now();
+            save(&self.shared.config, &generations).await;
+            self.shared.cache.remove_generations(&generations.dropped()).await;
             tokio::select! {
                 () = self.shared.generations.changed() => {}
                 () = quarantine::watch(servings.served().shards.clone()) => {}

@@ -278,6 +278,15 @@ impl SegmentCache {
         }
     }
 
+    /// Deletes the segments of generations that have been dropped.
+    pub async fn remove_generations(&self, dropped: &[Generation]) {
+        let is_dropped = |key: &&Key| dropped.contains(&key.generation);
+        let keys: Vec<Key> = self.state.lock().cached.keys().filter(is_dropped).cloned().collect();
+        for key in keys {
+            self.remove(&key).await;
+        }
+    }
+
     /// Deletes a whole segment. Searches that have mapped it can still read it.
     async fn remove(&self, key: &Key) {
         // Forget the file only once it is gone, so that a purge cannot overlook it.

@@ -2,6 +2,7 @@
 
 use super::{WITHIN, ax, refused, says, shows, try_ax};
 use ax_e2e::{Documents, GitRepo, standalone::Standalone};
+use ax_harness::eventually;
 use std::{fs, path::Path};
 
 async fn push(repo: &GitRepo, word: &str) -> Documents {
@@ -23,6 +24,13 @@ async fn serve(data: &Path, repos: &[&Path], backup: &Path) -> Standalone {
     server.ready().await.unwrap();
     says(server.api(), "status --json", r#""role":"coordinator""#).await;
     server
+}
+
+/// Checks whether any shard in a generation's cache directory has a segment.
+fn has_segments(cache: &Path) -> bool {
+    let list = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut files = list(cache).flat_map(|shard| list(&shard.path()));
+    files.any(|file| file.path().extension().is_some_and(|it| it == "seg"))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -55,7 +63,15 @@ async fn a_point_in_time_comes_back_in_place_and_in_another_folder() {
 
     assert!(!ax(api, "snapshot create --keep 1").await.contains("deleted"));
     refused(api, "generation drop", "frozen").await;
+    let cache = data.join("query/g1");
+    assert!(has_segments(&cache));
     ax(api, "generation drop 1").await;
+    eventually(WITHIN, "the dropped generation leaves the cache", async || {
+        anyhow::ensure!(!has_segments(&cache), "segments remain");
+        Ok(())
+    })
+    .await
+    .unwrap();
     refused(api, "generation back", "is dropped").await;
     api.remove("shop").await.unwrap(); // the restart has registered it
     assert!(ax(api, "restore then").await.contains("removed after the snapshot (1): shop"));
