@@ -162,7 +162,7 @@ impl Answer {
                 Code::HostRefused,
                 "the token is not authorised for an organisation's single sign-on",
             ),
-            200 | 201 | 304 => return Ok(self),
+            200 | 201 | 204 | 304 => return Ok(self),
             // Azure DevOps returns its sign-in page with status 203.
             203 | 401 => (Code::HostRefused, "the token is missing, invalid or expired"),
             403 => (Code::HostRefused, "the token lacks a required permission"),

@@ -146,8 +146,8 @@ impl Client {
         token::secret(&self.settings.given).await.ok()?.map(|it| ContentHash::of(it.as_bytes()))
     }
 
-    /// Creates or updates an organisation's or group's webhook for `url`. Returns true if the
-    /// webhook was created.
+    /// Creates or updates an organisation's or group's webhook for `url`. Returns true if there
+    /// was no such webhook before.
     pub async fn set_up_webhook(
         &self,
         org: &str,
@@ -163,9 +163,16 @@ impl Client {
         };
         let (remote, Hook { path, body, update }) = hook.ok_or_else(by_hand)?;
         let known = self.find_webhook(remote, &path, url).await?;
-        let (method, path) = match &known {
-            Some(id) => (update, format!("{path}/{}", hosts::escape(id))),
-            None => (Method::POST, path),
+        let known_path = known.as_ref().map(|id| format!("{path}/{}", hosts::escape(id)));
+        let (method, path) = match (known_path, update) {
+            (Some(known_path), Some(update)) => (update, known_path),
+            (Some(known_path), None) => {
+                // Delete first, so that a failure cannot leave two webhooks with the same URL.
+                let delete = Request { method: Method::DELETE, ..Request::default() };
+                self.send(remote, &remote.http.url(&known_path)?, delete).await?;
+                (Method::POST, path)
+            }
+            (None, _) => (Method::POST, path),
         };
         let request = Request { method, body: Some(&body), ..Request::default() };
         self.send(remote, &remote.http.url(&path)?, request).await?;

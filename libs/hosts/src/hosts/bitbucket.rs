@@ -75,7 +75,7 @@ impl Host for Bitbucket {
         Some(Hook {
             path: format!("workspaces/{}/hooks", escape(workspace)),
             body,
-            update: Method::PUT,
+            update: Some(Method::PUT),
         })
     }
 }

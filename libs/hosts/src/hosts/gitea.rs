@@ -5,7 +5,7 @@ use super::{
     AccountApi, FirstPage, Hook, Host, HostSettings, Page, Scope, WebhookGuide, escape,
     escape_path, github, stars,
 };
-use reqwest::{Method, Url};
+use reqwest::Url;
 use serde_json::{Value, json};
 
 pub(super) struct Gitea;
@@ -65,7 +65,8 @@ impl Host for Gitea {
     fn hook(&self, org: &str, url: &str, secret: &str) -> Option<Hook> {
         let config = json!({"url": url, "content_type": "json", "secret": secret});
         let body = json!({"type": "gitea", "active": true, "events": ["push", "repository"], "config": config});
-        Some(Hook { path: format!("orgs/{}/hooks", escape(org)), body, update: Method::PATCH })
+        // PATCH succeeds, but keeps the old secret.
+        Some(Hook { path: format!("orgs/{}/hooks", escape(org)), body, update: None })
     }
 
     fn accounts(&self) -> Option<AccountApi> {

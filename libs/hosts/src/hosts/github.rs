@@ -70,7 +70,11 @@ impl Host for GitHub {
         let config = json!({"url": url, "content_type": "json", "secret": secret});
         let events = ["push", "repository", "member", "membership", "organization", "team"];
         let body = json!({"name": "web", "active": true, "events": events, "config": config});
-        Some(Hook { path: format!("orgs/{}/hooks", escape(org)), body, update: Method::PATCH })
+        Some(Hook {
+            path: format!("orgs/{}/hooks", escape(org)),
+            body,
+            update: Some(Method::PATCH),
+        })
     }
 
     fn accounts(&self) -> Option<AccountApi> {

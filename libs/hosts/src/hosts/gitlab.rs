@@ -80,7 +80,11 @@ impl Host for GitLab {
             "url": url, "token": secret, "push_events": true, "project_events": true, "subgroup_events": true,
             "member_events": true,
         });
-        Some(Hook { path: format!("groups/{}/hooks", escape(group)), body, update: Method::PUT })
+        Some(Hook {
+            path: format!("groups/{}/hooks", escape(group)),
+            body,
+            update: Some(Method::PUT),
+        })
     }
 
     fn accounts(&self) -> Option<AccountApi> {

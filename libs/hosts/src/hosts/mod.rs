@@ -167,8 +167,9 @@ pub(crate) struct Hook {
     /// API path of the webhook collection.
     pub path: String,
     pub body: Value,
-    /// HTTP method that updates an existing webhook.
-    pub update: Method,
+    /// HTTP method that updates an existing webhook, or `None` if it must be deleted and created
+    /// again.
+    pub update: Option<Method>,
 }
 
 #[derive(Debug, Clone)]

@@ -216,13 +216,19 @@ async fn an_app_keeps_its_token_until_it_is_refused_or_old() {
 }
 
 #[tokio::test]
-async fn a_webhook_is_set_up_once() {
+async fn webhook_is_created_once_and_gets_the_new_secret() {
     for kind in ["github", "gitlab", "gitea", "bitbucket"] {
         let host = Double::start(kind, 0).await;
         let client = client(&host, json!({})).unwrap();
-        for is_new in [true, false] {
-            assert_eq!(client.set_up_webhook("acme", &host.url, "s").await, Ok(is_new), "{kind}");
-            assert_eq!(host.state().hooks.len(), 1, "{kind}");
+        for (secret, is_new) in [("first-secret", true), ("second-secret", false)] {
+            assert_eq!(
+                client.set_up_webhook("acme", &host.url, secret).await,
+                Ok(is_new),
+                "{kind}"
+            );
+            let hooks = host.state().hooks.clone();
+            assert_eq!(hooks.len(), 1, "{kind}");
+            assert!(hooks[0].to_string().contains(secret), "{kind}: {hooks:?}");
         }
     }
 }

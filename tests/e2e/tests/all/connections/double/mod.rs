@@ -279,11 +279,21 @@ impl State {
         if method == Method::GET {
             return reply(200, &[], &all.to_string());
         }
-        if method == update && path.ends_with("/hooks/1") {
+        if method == Method::DELETE && path.ends_with("/hooks/1") {
+            self.hooks.clear();
+            return reply(204, &[], "");
+        }
+        let old_secret = self.hooks.first().map(|hook| hook["config"]["secret"].clone());
+        let is_update = method == update && path.ends_with("/hooks/1");
+        if is_update {
             self.hooks.clear();
         }
         let mut hook: Value = serde_json::from_slice(body).unwrap();
         hook[id] = 1.into();
+        // Gitea and Forgejo ignore the secret in an update.
+        if is_update && matches!(self.kind, "gitea" | "forgejo") {
+            hook["config"]["secret"] = old_secret.unwrap();
+        }
         self.hooks.push(hook);
         reply(201, &[], "{}")
     }
