@@ -2,12 +2,16 @@
 //! page.
 
 use super::{
-    AccountApi, FirstPage, Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape,
-    parse_id, stars, text, texts,
+    AccountApi,
+    FirstPage::{self, Exact, Wider},
+    Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape, parse_id, stars, text,
+    texts,
 };
 use ax_model::PartialFacts;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
+
+const ORDER: &str = "order_by=id&sort=asc&per_page=100";
 
 pub(super) struct GitLab;
 
@@ -25,18 +29,28 @@ impl Host for GitLab {
     }
 
     fn listings(&self, settings: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage> {
-        let start = match scope {
-            Scope::Org(group) => format!(
-                "groups/{}/projects?include_subgroups=true&with_shared=false&",
-                escape(group)
-            ),
-            Scope::User(user) => format!("users/{}/projects?", escape(user)),
-            Scope::All => "projects?membership=true&pagination=keyset&".to_owned(),
-        };
         let sizes = settings.exclude.larger_than_bytes > 0;
-        vec![FirstPage::Exact(format!(
-            "{start}order_by=id&sort=asc&per_page=100&statistics={sizes}"
-        ))]
+        let of_member =
+            format!("projects?membership=true&pagination=keyset&{ORDER}&statistics={sizes}");
+        match scope {
+            Scope::Org(group) => {
+                let of_group = Exact(format!(
+                    "groups/{}/projects?include_subgroups=true&with_shared=false&{ORDER}",
+                    escape(group)
+                ));
+                // A group's listing never has sizes. Take them from the account's own projects,
+                // which costs one request per page instead of one per project.
+                if sizes && settings.has_token {
+                    vec![Wider(of_member), of_group]
+                } else {
+                    vec![of_group]
+                }
+            }
+            Scope::User(user) => {
+                vec![Exact(format!("users/{}/projects?{ORDER}&statistics={sizes}", escape(user)))]
+            }
+            Scope::All => vec![Exact(of_member)],
+        }
     }
 
     fn repository_path(&self, path: &str) -> Option<String> {

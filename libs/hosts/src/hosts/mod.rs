@@ -72,6 +72,7 @@ pub(crate) trait Host: Sync {
     fn git_user(&self, settings: &HostSettings<'_>) -> &'static str;
 
     /// Returns the listings that together cover `scope`. Empty if the scope cannot be listed.
+    /// If a repository is in several of them, its first entry is used.
     fn listings(&self, settings: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage>;
 
     /// Parses the response from `url`. Returns `None` if any part is malformed.

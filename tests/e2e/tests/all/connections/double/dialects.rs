@@ -65,7 +65,9 @@ impl State {
             }
             ("gitlab", "/api/v4/groups/acme%2Fsub/projects") => of("acme/sub/"),
             ("gitea", "/api/v1/user/repos") => true,
-            ("gitlab", "/api/v4/projects") => query.get("min_access_level")? == "20",
+            ("gitlab", "/api/v4/projects") => {
+                query.contains_key("membership") || query.get("min_access_level")? == "20"
+            }
             ("gerrit", "/a/projects/") => of(query.get("p")?),
             _ => return None,
         })
@@ -107,8 +109,15 @@ impl State {
             _ => ("opaque", self.page_size),
         };
         let start = query.get(cursor).map_or(0, |it| it.parse().unwrap());
-        let items: Vec<_> =
+        let mut items: Vec<_> =
             all.iter().skip(start).take(size).map(|it| self.item(*it.0, it.1)).collect();
+        // GitLab sends sizes only on request, and never in a group's listing.
+        if url.path().contains("/groups/") || query.get("statistics").is_none_or(|it| it != "true")
+        {
+            for item in &mut items {
+                item.as_object_mut().unwrap().remove("statistics");
+            }
+        }
         let (end, mut next) = (Some(start + size).filter(|end| *end < all.len()), url.clone());
         let kept = query.iter().filter(|it| it.0 != cursor);
         next.query_pairs_mut()
