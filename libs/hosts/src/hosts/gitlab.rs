@@ -64,7 +64,12 @@ impl Host for GitLab {
                 path: text(&project["path_with_namespace"])?,
                 facts: PartialFacts {
                     archived: project["archived"].as_bool(),
-                    fork: Some(project["forked_from_project"].is_object()),
+                    // The parent is omitted if the token cannot read it. The merge request setting
+                    // is sent for every fork, and only for forks.
+                    fork: Some(
+                        project["forked_from_project"].is_object()
+                            || project["mr_default_target_self"].is_boolean(),
+                    ),
                     // `visibility` is only missing from the short form that anonymous users get.
                     public: Some(
                         project["visibility"].as_str().is_none_or(|it| it == "public")

@@ -275,3 +275,11 @@ async fn lookup_agrees_with_the_listing_and_respects_rate_limits() {
         assert_eq!(host.state().answered, [429], "{kind}");
     }
 }
+
+#[tokio::test]
+async fn gitlab_fork_of_an_unreadable_project_is_excluded() {
+    let host = Double::start("gitlab", 2).await;
+    host.change(1, |repo| (repo.fork, repo.has_hidden_parent) = (true, true));
+    let client = client(&host, json!({"exclude": {"forks": true}})).unwrap();
+    assert_eq!(wanted(&client).await, "r0");
+}

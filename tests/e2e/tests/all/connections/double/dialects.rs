@@ -151,14 +151,19 @@ impl State {
     fn item(
         &self,
         id: usize,
-        Repo { path, private, archived, fork, kib, topics, .. }: &Repo,
+        Repo { path, private, archived, fork, kib, topics, has_hidden_parent, .. }: &Repo,
     ) -> Value {
         let ((owner, name), parent) = (path.split_once('/').unwrap(), fork.then(|| json!({})));
         let visibility = if *private { "private" } else { "public" };
         match self.kind {
             "gitlab" => {
-                json!({"id": id, "path_with_namespace": path, "visibility": visibility, "archived": archived,
-                "forked_from_project": parent, "topics": topics, "statistics": {"repository_size": kib * 1024}})
+                let parent = parent.filter(|_| !*has_hidden_parent);
+                let mut project = json!({"id": id, "path_with_namespace": path, "visibility": visibility, "archived": archived,
+                "forked_from_project": parent, "topics": topics, "statistics": {"repository_size": kib * 1024}});
+                if *fork {
+                    project["mr_default_target_self"] = false.into();
+                }
+                project
             }
             "bitbucket" => {
                 json!({"uuid": format!("{{{id}}}"), "full_name": path, "is_private": private,

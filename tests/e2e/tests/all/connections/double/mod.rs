@@ -53,6 +53,8 @@ pub struct Repo {
     pub private: bool,
     pub archived: bool,
     pub fork: bool,
+    /// The token cannot read the repository that this one was forked from.
+    pub has_hidden_parent: bool,
     pub kib: u64,
     pub topics: Vec<&'static str>,
     /// Its git repository. By default, all repositories share one.
