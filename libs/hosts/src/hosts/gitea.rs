@@ -48,6 +48,7 @@ impl Host for Gitea {
             if is_closed(repo) {
                 read.facts.public = Some(false);
             }
+            read.is_disabled |= repo["has_code"] == false;
             read.facts.rank = stars(&repo["stars_count"]);
             Some(read)
         })

@@ -283,3 +283,10 @@ async fn gitlab_fork_of_an_unreadable_project_is_excluded() {
     let client = client(&host, json!({"exclude": {"forks": true}})).unwrap();
     assert_eq!(wanted(&client).await, "r0");
 }
+
+#[tokio::test]
+async fn gitea_repository_without_code_is_skipped() {
+    let host = Double::start("gitea", 2).await;
+    host.change(1, |repo| repo.has_no_code = true);
+    assert_eq!(wanted(&client(&host, json!({})).unwrap()).await, "r0");
+}

@@ -55,6 +55,8 @@ pub struct Repo {
     pub fork: bool,
     /// The token cannot read the repository that this one was forked from.
     pub has_hidden_parent: bool,
+    /// Gitea's code unit is turned off.
+    pub has_no_code: bool,
     pub kib: u64,
     pub topics: Vec<&'static str>,
     /// Its git repository. By default, all repositories share one.
@@ -252,7 +254,7 @@ impl State {
                 "",
             ));
         }
-        repo.is_none().then(|| reply(404, &[], ""))
+        repo.is_none_or(|repo| repo.has_no_code).then(|| reply(404, &[], ""))
     }
 
     fn issue(&mut self, given: &str) -> Response {
