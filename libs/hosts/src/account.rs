@@ -7,9 +7,10 @@ use crate::{
     http::{Answer, Http, Request},
     validation::bad,
 };
-use ax_model::CodedError;
+use ax_model::{Code, CodedError};
 use ax_proto::connections::ConnectionSettings;
 use reqwest::{Certificate, Url};
+use serde_json::Value;
 
 /// A code host with which users can link their accounts.
 pub struct AccountHost {
@@ -83,27 +84,70 @@ impl AccountHost {
         let id = hosts::parse_id(&user["id"])
             .ok_or_else(|| HostError::failed("the host's response contains no account ID"))?;
         let login = user["login"].as_str().or(user["username"].as_str()).unwrap_or(&id).to_owned();
-        let (mut url, mut repositories) = (http.url(self.api.repositories)?, Vec::new());
-        for _ in 0..MAX_PAGES {
-            let answer = self.get(&http, &url, token).await?;
-            let mut listed = answer.json();
+        let mut repositories = self.list_readable(&http, self.api.repositories, token).await?;
+        repositories.extend(self.list_internal(&http, token).await?);
+        repositories.sort();
+        repositories.dedup();
+        Ok(Account { id, login, repositories })
+    }
+
+    /// Returns the IDs of the internal repositories in the account's organisations.
+    async fn list_internal(&self, http: &Http, token: &str) -> Result<Vec<String>, HostError> {
+        let Some(api) = self.host.internal_repositories() else { return Ok(Vec::new()) };
+        let parse_logins = |_: &Url, body: Value| -> Option<Vec<String>> {
+            body.as_array()?.iter().map(|org| org["login"].as_str().map(str::to_owned)).collect()
+        };
+        let orgs = self.list(http, api.organisations, token, parse_logins).await;
+        let mut ids = Vec::new();
+        for org in empty_if_forbidden(orgs)? {
+            let path = (api.repositories)(&org);
+            ids.extend(empty_if_forbidden(self.list_readable(http, &path, token).await)?);
+        }
+        Ok(ids)
+    }
+
+    /// Returns the IDs of the repositories at `path` whose code the account can read.
+    async fn list_readable(
+        &self,
+        http: &Http,
+        path: &str,
+        token: &str,
+    ) -> Result<Vec<String>, HostError> {
+        let parse_ids = |url: &Url, mut body: Value| -> Option<Vec<String>> {
             // Gitea also lists repositories in which a team can only access issues or the wiki.
-            listed
-                .as_array_mut()
-                .into_iter()
-                .for_each(|all| all.retain(|it| it["permissions"]["pull"] != false));
-            let page = self.host.page(&Scope::All, &url, &listed);
-            let page = page
-                .ok_or_else(|| HostError::failed("the response is not a list of repositories"))?;
-            repositories
-                .extend(page.repositories.into_iter().filter(|it| !it.is_disabled).map(|it| it.id));
-            let Some(next) = answer.next_link() else {
-                repositories.sort();
-                return Ok(Account { id, login, repositories });
-            };
+            if let Some(all) = body.as_array_mut() {
+                all.retain(|it| it["permissions"]["pull"] != false);
+            }
+            let page = self.host.page(&Scope::All, url, &body)?;
+            Some(
+                page.repositories
+                    .into_iter()
+                    .filter(|it| !it.is_disabled)
+                    .map(|it| it.id)
+                    .collect(),
+            )
+        };
+        self.list(http, path, token, parse_ids).await
+    }
+
+    /// Fetches every page of the listing at `path`, and collects what `parse` finds in them.
+    async fn list(
+        &self,
+        http: &Http,
+        path: &str,
+        token: &str,
+        parse: impl Fn(&Url, Value) -> Option<Vec<String>>,
+    ) -> Result<Vec<String>, HostError> {
+        let (mut url, mut all) = (http.url(path)?, Vec::new());
+        for _ in 0..MAX_PAGES {
+            let answer = self.get(http, &url, token).await?;
+            all.extend(parse(&url, answer.json()).ok_or_else(|| {
+                HostError::failed(format!("the response from {} is not a valid list", url.path()))
+            })?);
+            let Some(next) = answer.next_link() else { return Ok(all) };
             url = http.follow(&url, &next)?;
         }
-        Err(HostError::failed("the repository listing has too many pages"))
+        Err(HostError::failed(format!("the listing at {} has too many pages", url.path())))
     }
 
     async fn get(&self, http: &Http, url: &Url, token: &str) -> Result<Answer, HostError> {
@@ -113,5 +157,16 @@ impl AccountHost {
             Request { authorization, may_lack_organisations: true, ..Request::default() },
         )
         .await
+    }
+}
+
+/// An organisation may block the token, for example with single sign-on or an IP allow list, and a
+/// token may lack the scope to list organisations. Neither affects the account's other access.
+fn empty_if_forbidden(listed: Result<Vec<String>, HostError>) -> Result<Vec<String>, HostError> {
+    match listed {
+        Err(error) if matches!(error.fault.code, Code::HostRefused | Code::UnknownOwner) => {
+            Ok(Vec::new())
+        }
+        listed => listed,
     }
 }

@@ -4,8 +4,8 @@
 use super::{
     AccountApi,
     FirstPage::{self, Exact, Wider},
-    Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape, escape_path, parse_id,
-    stars, text, texts,
+    Hook, Host, HostSettings, InternalApi, Page, Repository, Scope, WebhookGuide, escape,
+    escape_path, parse_id, stars, text, texts,
 };
 use ax_model::PartialFacts;
 use reqwest::{Method, Url};
@@ -80,8 +80,15 @@ impl Host for GitHub {
     fn accounts(&self) -> Option<AccountApi> {
         Some(AccountApi {
             endpoints: ["login/oauth/authorize", "login/oauth/access_token"],
-            scope: "repo", // there is no read-only scope; GitHub Apps ignore this
+            scope: "repo read:org", // `repo` has no read-only form; GitHub Apps ignore scopes
             repositories: "user/repos?per_page=100&sort=created&direction=asc",
+        })
+    }
+
+    fn internal_repositories(&self) -> Option<InternalApi> {
+        Some(InternalApi {
+            organisations: "user/orgs?per_page=100",
+            repositories: |org| format!("orgs/{}/repos?type=internal&{ORDER}", escape(org)),
         })
     }
 }

@@ -114,6 +114,12 @@ pub(crate) trait Host: Sync {
     fn accounts(&self) -> Option<AccountApi> {
         None
     }
+
+    /// Returns the API paths for finding internal repositories, if [`AccountApi::repositories`]
+    /// omits them.
+    fn internal_repositories(&self) -> Option<InternalApi> {
+        None
+    }
 }
 
 /// The part of [`crate::Settings`] that a [`Host`] needs to build its requests.
@@ -131,6 +137,13 @@ pub(crate) struct AccountApi {
     pub scope: &'static str,
     /// API path of the first page of repositories whose code the account can read.
     pub repositories: &'static str,
+}
+
+pub(crate) struct InternalApi {
+    /// API path of the first page of the account's organisations.
+    pub organisations: &'static str,
+    /// Returns the API path of the first page of an organisation's internal repositories.
+    pub repositories: fn(&str) -> String,
 }
 
 /// Instructions for setting up a webhook manually.

@@ -128,3 +128,14 @@ async fn a_webhook_takes_a_permission_away_even_while_the_host_cannot_be_asked()
     tell("membership", "removed", 77, json!(null)).await;
     finds(host, &ann, &[]).await;
 }
+
+#[tokio::test]
+async fn github_account_reads_the_internal_repositories_of_its_organisations() {
+    let host = Double::start("github", 6).await;
+    host.state().account =
+        Account { reads: [0, 3].into(), internal: [1, 3, 4].into(), ..Account::default() };
+    let authorities = reqwest::Certificate::from_pem_bundle(&std::fs::read(&host.ca_file).unwrap());
+    let github = ax_hosts::AccountHost::new("github", &host.url, authorities.unwrap()).unwrap();
+    let account = github.account(&format!("{TOKEN}-of-ann-0")).await.unwrap();
+    assert_eq!(account.repositories, ["0", "1", "3", "4"]);
+}

@@ -12,6 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Account {
     /// Ids of the repositories that she may read.
     pub reads: BTreeSet<usize>,
+    /// IDs of GitHub's internal repositories that she reads only as a member of `acme`.
+    pub internal: BTreeSet<usize>,
     /// Of the authorization that she has just agreed to.
     pub challenge: String,
     /// The number of the tokens that are valid. Each refresh token works once.
@@ -29,7 +31,9 @@ impl State {
             return Some(self.issue_to_account(body));
         }
         let number = given.strip_prefix(&format!("Bearer {TOKEN}-of-ann-"))?;
-        let repos = self.repos.iter().filter(|it| self.account.reads.contains(it.0));
+        let is_internal = url.query().is_some_and(|query| query.contains("type=internal"));
+        let ids = if is_internal { &self.account.internal } else { &self.account.reads };
+        let repos = self.repos.iter().filter(|it| ids.contains(it.0));
         let repos = repos.map(|(id, repo)| (*id, repo.clone())).collect();
         let name = if self.kind == "gitlab" { "username" } else { "login" };
         Some(match self.account.fails_with {
@@ -37,6 +41,12 @@ impl State {
             None if number != self.account.tokens.to_string() => self.refusal(),
             None if url.path().ends_with("/user") => {
                 reply(200, &[], &json!({"id": 77, name: "ann"}).to_string())
+            }
+            None if url.path() == "/api/v3/user/orgs" => {
+                reply(200, &[], r#"[{"login": "guarded"}, {"login": "acme"}]"#)
+            }
+            None if url.path() == "/api/v3/orgs/guarded/repos" => {
+                reply(403, &[("x-github-sso", "required")], "{}")
             }
             None => Self { kind: self.kind, repos, page_size: 2, ..Self::default() }.list(url, ""),
         })
