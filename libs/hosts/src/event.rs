@@ -50,7 +50,7 @@ impl PermissionChange {
                 &body["membership"]["user"]["id"]
             }
             ("team", "deleted" | "edited" | "added_to_repository" | "removed_from_repository")
-            | ("repository", "transferred") => &Value::Null,
+            | ("repository", "transferred" | "privatized") => &Value::Null,
             _ => return None,
         };
         Some(Self::new(account, &body["repository"]["id"], !action.contains("added")))
@@ -196,6 +196,10 @@ mod tests {
             ),
             (
                 github("team", json!({"action": "removed_from_repository", "repository": repo})),
+                Some(("", "42", true)),
+            ),
+            (
+                github("repository", json!({"action": "privatized", "repository": repo})),
                 Some(("", "42", true)),
             ),
             (github("organization", json!({"action": "member_invited"})), None),
