@@ -272,7 +272,8 @@ impl Walk<'_> {
     async fn scope(&mut self, scope: &Scope, is_whole: bool) -> Result<(), HostError> {
         let Remote { host, http } = self.remote;
         for first in host.listings(&self.client.settings.for_host(), scope) {
-            let (FirstPage::Exact(path) | FirstPage::Wider(path)) = &first;
+            let (FirstPage::Exact(path) | FirstPage::Wider(path) | FirstPage::Installation(path)) =
+                &first;
             let (mut next, mut seen, mut full) = (Some(http.url(path)?), HashSet::new(), MIN_PAGE);
             while let Some(url) = next {
                 if !seen.insert(url.clone()) || seen.len() > MAX_PAGES {
@@ -286,6 +287,8 @@ impl Walk<'_> {
                 for repo in &page.repositories {
                     if matches!(first, FirstPage::Exact(_)) || scope.contains(&repo.path) {
                         self.note(repo, is_whole);
+                    } else if matches!(first, FirstPage::Installation(_)) {
+                        return Err(wrong_installation(scope, repo));
                     }
                 }
                 next = page.next.map(|link| http.follow(&url, &link)).transpose()?;
@@ -343,6 +346,17 @@ impl Walk<'_> {
             name,
         });
     }
+}
+
+/// Returns the error for an installation that lists `repo`, which is outside `scope`.
+fn wrong_installation(scope: &Scope, repo: &Repository) -> HostError {
+    let actual = repo.path.split('/').next().unwrap_or_default();
+    let wanted = scope.owner().unwrap_or_default();
+    let message = format!(
+        "the GitHub App's installation belongs to `{actual}`, not `{wanted}`; add one connection \
+         for each installation"
+    );
+    HostError::new(Code::UnknownOwner, message)
 }
 
 /// Lists the repositories of a static list, which needs no API requests.

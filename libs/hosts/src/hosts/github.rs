@@ -3,7 +3,7 @@
 
 use super::{
     AccountApi,
-    FirstPage::{self, Exact, Wider},
+    FirstPage::{self, Exact, Installation, Wider},
     Hook, Host, HostSettings, InternalApi, Page, Repository, Scope, WebhookGuide, escape,
     escape_path, parse_id, stars, text, texts,
 };
@@ -38,7 +38,7 @@ impl Host for GitHub {
         let of_token = Wider(format!("user/repos?{ORDER}"));
         match scope {
             _ if settings.given.app_id > 0 => {
-                vec![Wider("installation/repositories?per_page=100".into())]
+                vec![Installation("installation/repositories?per_page=100".into())]
             }
             Scope::Org(org) => vec![Exact(format!("orgs/{}/repos?type=all&{ORDER}", escape(org)))],
             Scope::User(user) => {

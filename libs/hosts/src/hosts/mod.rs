@@ -215,6 +215,8 @@ pub(crate) enum FirstPage {
     Exact(String),
     /// A listing that also includes other owners' repositories.
     Wider(String),
+    /// The listing of a GitHub App's installation, which has one owner regardless of the scope.
+    Installation(String),
 }
 
 #[derive(Debug, Clone)]

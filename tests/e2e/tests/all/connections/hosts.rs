@@ -290,3 +290,15 @@ async fn gitea_repository_without_code_is_skipped() {
     host.change(1, |repo| repo.has_no_code = true);
     assert_eq!(wanted(&client(&host, json!({})).unwrap()).await, "r0");
 }
+
+#[tokio::test]
+async fn owner_outside_an_apps_installation_makes_the_listing_incomplete() {
+    let host = Double::start("github", 2).await;
+    host.change(2, |repo| *repo = Repo::named("other/r2"));
+    install_app(&host);
+    let given = json!({"app_id": 7, "installation_id": 9, "orgs": ["other", "ACME"]});
+    let listing = client(&host, given).unwrap().list().await;
+    let fault = listing.failure.unwrap().fault;
+    assert_eq!((listing.repositories.len(), fault.code), (2, Code::UnknownOwner));
+    assert!(fault.message.contains("belongs to `acme`, not `other`"), "{fault}");
+}

@@ -59,7 +59,9 @@ impl State {
             | ("bitbucket-data-center", "/rest/api/1.0/projects/acme/repos")
             | ("azure-devops", "/acme/_apis/git/repositories") => of("acme/"),
             ("github", "/api/v3/users/ann/repos") => of("ann/") && !repo.private,
-            ("github", "/api/v3/user/repos" | "/api/v3/installation/repositories") => true,
+            ("github", "/api/v3/user/repos") => true,
+            // An installation belongs to one owner.
+            ("github", "/api/v3/installation/repositories") => of("acme/"),
             ("gitlab", "/api/v4/groups/acme/projects") => {
                 of("acme/") && (is_deep || !of("acme/sub/"))
             }
