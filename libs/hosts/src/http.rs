@@ -183,7 +183,10 @@ async fn send_once(
 ) -> Result<Answer, HostError> {
     let mut builder = client
         .request(request.method.clone(), url.clone())
-        .header(header::ACCEPT, "application/json");
+        .header(header::ACCEPT, "application/json")
+        // Without this, Azure DevOps redirects a bad token to its sign-in page on another origin,
+        // instead of returning 401. Other hosts ignore the header.
+        .header("x-tfs-fedauthredirect", "Suppress");
     if let Some(authorization) = &request.authorization {
         let mut value = HeaderValue::from_str(authorization).map_err(|_| {
             HostError::new(

@@ -38,14 +38,8 @@ impl State {
     }
 
     pub(super) fn refusal(&self) -> Response {
-        match self.kind {
-            "azure-devops" => reply(203, &[], "<html>Sign in</html>"),
-            _ => reply(
-                401,
-                &[],
-                &json!({"message": "Bad credentials", "got": self.credentials.last()}).to_string(),
-            ),
-        }
+        let body = json!({"message": "Bad credentials", "got": self.credentials.last()});
+        reply(401, &[], &body.to_string())
     }
 
     /// Whether the listing at `path` has a repository; `None` when there is no such listing.

@@ -227,7 +227,13 @@ impl State {
             {
                 self.issue(given)
             }
-            None if given != self.authorization() => self.refusal(),
+            None if given != self.authorization() => {
+                if self.kind == "azure-devops" && header("x-tfs-fedauthredirect") != "Suppress" {
+                    reply(302, &[("location", "https://vssps.invalid/_signin")], "Object moved")
+                } else {
+                    self.refusal()
+                }
+            }
             None if path.contains("/acme/hooks") => self.hook(method, path, body),
             None => self.look_up(path).unwrap_or_else(|| self.list(url, header("if-none-match"))),
         };
