@@ -233,7 +233,7 @@ impl Remote {
         let Some(path) = host.open_path() else { return Ok(true) };
         match http.send(&http.url(path)?, Request::default()).await {
             Err(error) if error.fault.code == Code::HostRefused => Ok(false),
-            answer => Ok(answer?.json()[path].is_string()),
+            answer => Ok(host.is_open(&answer?.json())),
         }
     }
 }

@@ -64,6 +64,16 @@ impl Host for DataCenter {
         Some(page)
     }
 
+    // Repositories keep their `public` flag when public access is turned off for the instance,
+    // which is the default since version 8.18.
+    fn open_path(&self) -> Option<&'static str> {
+        Some("repos?archived=ALL&limit=1")
+    }
+
+    fn is_open(&self, body: &Value) -> bool {
+        body["values"][0].is_object()
+    }
+
     fn clone_path(&self, _: &HostSettings<'_>, path: &str) -> String {
         format!("scm/{}.git", escape_path(path))
     }

@@ -58,6 +58,10 @@ impl Host for Gitea {
         Some("version")
     }
 
+    fn is_open(&self, body: &Value) -> bool {
+        body["version"].is_string()
+    }
+
     fn guide(&self) -> Option<WebhookGuide> {
         let place = "Settings > Webhooks, in each organisation (webhook type: Gitea)";
         Some(WebhookGuide { route: "gitea", place, events: "Push, Repository" })

@@ -88,10 +88,15 @@ pub(crate) trait Host: Sync {
         Value::Array(vec![repository])
     }
 
-    /// Returns an API path for probing anonymous access. The response should have a string field of
-    /// the same name. If it does not, no repository is treated as public, regardless of listings.
+    /// Returns an API path for probing anonymous access. Unless [`Self::is_open`] accepts the
+    /// response, no repository is treated as public, regardless of listings.
     fn open_path(&self) -> Option<&'static str> {
         None
+    }
+
+    /// Checks whether the response from [`Self::open_path`] proves that anonymous access works.
+    fn is_open(&self, _body: &Value) -> bool {
+        false
     }
 
     /// Returns the clone path, relative to the host's URL. Clone URLs in API responses are ignored,

@@ -234,15 +234,17 @@ async fn webhook_is_created_once_and_gets_the_new_secret() {
 }
 
 #[tokio::test]
-async fn nothing_is_public_at_a_gitea_that_asks_everybody_to_sign_in() {
-    let host = Double::start("gitea", 2).await;
-    let client = client(&host, json!({"exclude": {"private": true}})).unwrap();
-    assert_eq!(wanted(&client).await, "r0 r1");
-    host.state().refuses_strangers = true;
-    assert_eq!(wanted(&client).await, "");
-    let first = client.list().await.repositories.remove(0);
-    assert_eq!(first.facts.public, Some(false));
-    assert!(first.excluded_by.unwrap().ends_with("without a sign-in"));
+async fn nothing_is_public_at_a_host_without_anonymous_access() {
+    for kind in ["gitea", "bitbucket-data-center"] {
+        let host = Double::start(kind, 2).await;
+        let client = client(&host, json!({"exclude": {"private": true}})).unwrap();
+        assert_eq!(wanted(&client).await, "r0 r1");
+        host.state().refuses_strangers = true;
+        assert_eq!(wanted(&client).await, "", "{kind}");
+        let first = client.list().await.repositories.remove(0);
+        assert_eq!(first.facts.public, Some(false));
+        assert!(first.excluded_by.unwrap().ends_with("without a sign-in"));
+    }
 }
 
 #[tokio::test]

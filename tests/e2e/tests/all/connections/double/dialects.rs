@@ -69,6 +69,17 @@ impl State {
         })
     }
 
+    /// Bitbucket Data Center's listing without a token. Turning public access off does not reset
+    /// the repositories' `public` flags.
+    pub(super) fn list_anonymously(&self) -> Response {
+        if self.refuses_strangers {
+            return self.refusal();
+        }
+        let public = self.repos.iter().filter(|(_, repo)| !repo.private);
+        let items: Vec<_> = public.map(|(id, repo)| self.item(*id, repo)).collect();
+        reply(200, &[], &json!({"values": items, "isLastPage": true}).to_string())
+    }
+
     /// The response to a request for a single repository.
     pub(super) fn look_up(&self, path: &str) -> Option<Response> {
         let address = |repo: &Repo| match self.kind {

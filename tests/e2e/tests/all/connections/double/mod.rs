@@ -74,7 +74,7 @@ pub struct State {
     pub script: VecDeque<Option<Response>>,
     /// The token is revoked after so many further requests.
     pub revoke_after: Option<usize>,
-    /// Gitea's `REQUIRE_SIGNIN_VIEW`.
+    /// Gitea's `REQUIRE_SIGNIN_VIEW`, or Bitbucket Data Center's `feature.public.access=false`.
     pub refuses_strangers: bool,
     /// Every fetch fails.
     pub refuses_git: bool,
@@ -204,6 +204,9 @@ impl State {
                 &[],
                 r#"{"version": "1.25.5"}"#,
             ));
+        }
+        if path == "/rest/api/1.0/repos" && given.is_empty() {
+            return Some(self.list_anonymously());
         }
         self.credentials.push(given.to_owned());
         if without_git_suffix(path).is_some() {
