@@ -58,7 +58,8 @@ impl Host for GitHub {
     }
 
     fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Settings > Webhooks, in each organisation, or the GitHub App's settings";
+        // A GitHub App's own webhook is no substitute: it is not told about deleted repositories.
+        let place = "Settings > Webhooks, in each organisation";
         Some(WebhookGuide {
             route: "github",
             place,
