@@ -33,6 +33,8 @@ pub struct ReposArgs {
 /// Subcommands of `ax repos`.
 #[derive(Debug, Subcommand)]
 pub enum ReposAction {
+    /// List repositories (default).
+    List,
     /// Add a repository from a local path, or from an https, ssh or file URL.
     Add {
         /// Path or URL of the repository.
@@ -105,7 +107,7 @@ pub async fn run(args: ReposArgs) -> ExitCode {
     let done = async {
         let api = Client::new(&args.server.server)?;
         match &args.action {
-            None => list::run(&api, args.json).await,
+            None | Some(ReposAction::List) => list::run(&api, args.json).await,
             Some(ReposAction::Show { name }) => show::run(&api, name, args.json).await,
             Some(ReposAction::Apply { file }) => apply::run(&api, file, args.json).await,
             Some(ReposAction::Remove { name, wait }) => remove(&api, name, *wait, args.json).await,

@@ -83,6 +83,8 @@ async fn an_operator_plans_syncs_and_removes() {
         let ran = ax_e2e::ax::client(api.base(), words).await.unwrap();
         assert!(ran.status.success(), "{ran:?}");
     };
+    let listed = api.command(&["repos", "list"]).await.unwrap();
+    assert!(String::from_utf8_lossy(&listed.stdout).contains("by-hand"), "{listed:?}");
     ax(&["snapshot", "create", "before"]).await;
     says(api, "remove acme", "to be removed with it: 2").await;
     count(1).await;
