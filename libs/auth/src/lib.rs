@@ -16,11 +16,14 @@
 
 mod accounts;
 mod admin_token;
+mod admission;
 mod audit;
 mod authenticate;
 mod caller;
+mod claims;
 mod config_error;
 mod cookies;
+mod jwt;
 mod keys;
 mod oauth;
 mod oidc;

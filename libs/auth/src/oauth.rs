@@ -10,7 +10,11 @@ use aws_lc_rs::digest::{SHA256, digest};
 use ax_model::{Code, CodedError, now_ms};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use reqwest::{Certificate, RequestBuilder, Url, header::ACCEPT, redirect::Policy};
+use reqwest::{
+    Certificate, RequestBuilder, StatusCode, Url,
+    header::{ACCEPT, CONTENT_TYPE},
+    redirect::Policy,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
@@ -32,6 +36,9 @@ pub struct Flow {
     /// The path to redirect to when the flow completes.
     pub next: String,
     pub(super) began_at_ms: i64,
+    /// Whether this is the second attempt at a sign-in, which does not request the `groups` scope.
+    #[serde(default)]
+    pub(super) omits_groups_scope: bool,
 }
 
 impl Flow {
@@ -42,7 +49,15 @@ impl Flow {
             && next.len() <= MAX_NEXT_BYTES
             && next.bytes().all(|it| it.is_ascii_graphic());
         let next = if is_path { next } else { "/" }.to_owned();
-        Self { purpose, state, nonce, verifier, next, began_at_ms: now_ms() }
+        Self {
+            purpose,
+            state,
+            nonce,
+            verifier,
+            next,
+            began_at_ms: now_ms(),
+            omits_groups_scope: false,
+        }
     }
 }
 
@@ -151,7 +166,8 @@ impl Client {
         }
         // Gitea returns `unauthorized_client` for a refresh token that is already used or
         // malformed.
-        json_unless(request.form(&form), is_refresh.then_some("unauthorized_client")).await
+        let reply = fetch(request.form(&form)).await?;
+        reply.json(is_refresh.then_some("unauthorized_client"))
     }
 }
 
@@ -159,14 +175,13 @@ pub(super) fn parse_endpoint(text: &str) -> Result<Url, CodedError> {
     secure_url(text).ok_or_else(|| failed("an endpoint URL is missing or does not use TLS"))
 }
 
-/// Sends a request and returns the JSON object in the response. Errors include only the OAuth error
-/// code from the body, because the rest may echo secrets.
+/// Sends a request and returns the JSON object in the response.
 pub(super) async fn fetch_json(request: RequestBuilder) -> Result<Value, CodedError> {
-    json_unless(request, None).await
+    fetch(request).await?.json(None)
 }
 
-/// Works like `fetch_json`, but also treats the error code `refused` as a rejected sign-in.
-async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<Value, CodedError> {
+/// Sends a request and reads the whole response.
+pub(super) async fn fetch(request: RequestBuilder) -> Result<Reply, CodedError> {
     let mut response =
         request.header(ACCEPT, "application/json").send().await.map_err(unreachable)?;
     let mut body = Vec::new();
@@ -176,20 +191,44 @@ async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<V
             return Err(failed(format!("the response is larger than {MAX_BODY_BYTES} bytes")));
         }
     }
-    let (answer, status) =
-        (serde_json::from_slice::<Value>(&body).unwrap_or_default(), response.status());
-    match answer["error"].as_str() {
-        Some(error @ ("invalid_grant" | "bad_verification_code" | "bad_refresh_token")) => {
-            Err(refusal(error))
+    let content_type = response.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    let is_jwt = content_type.unwrap_or_default().to_lowercase().starts_with("application/jwt");
+    Ok(Reply { path: response.url().path().to_owned(), status: response.status(), is_jwt, body })
+}
+
+/// A response from a provider.
+pub(super) struct Reply {
+    path: String,
+    status: StatusCode,
+    is_jwt: bool,
+    body: Vec<u8>,
+}
+
+impl Reply {
+    /// Returns the body of a successful response that has the type `application/jwt`.
+    pub fn jwt(&self) -> Option<&str> {
+        let body = std::str::from_utf8(&self.body).ok()?;
+        (self.is_jwt && self.status.is_success()).then_some(body.trim())
+    }
+
+    /// Returns the JSON object in the body. Errors include only the OAuth error code from the body,
+    /// because the rest may echo secrets. The code `refused` also counts as a rejected sign-in.
+    pub fn json(&self, refused: Option<&str>) -> Result<Value, CodedError> {
+        let (answer, status) =
+            (serde_json::from_slice::<Value>(&self.body).unwrap_or_default(), self.status);
+        match answer["error"].as_str() {
+            Some(error @ ("invalid_grant" | "bad_verification_code" | "bad_refresh_token")) => {
+                Err(refusal(error))
+            }
+            Some(error) if refused == Some(error) => Err(refusal(error)),
+            Some(error) => Err(failed(format!("it returned `{}`", sanitize_error_code(error)))
+                .hint("check the client id, client secret and redirect URI")),
+            None if status.is_success() && answer.is_object() => Ok(answer),
+            None => Err(failed(format!(
+                "{} returned an unexpected response with status {status}",
+                self.path
+            ))),
         }
-        Some(error) if refused == Some(error) => Err(refusal(error)),
-        Some(error) => Err(failed(format!("it returned `{}`", sanitize_error_code(error)))
-            .hint("check the client id, client secret and redirect URI")),
-        None if status.is_success() && answer.is_object() => Ok(answer),
-        None => Err(failed(format!(
-            "{} returned an unexpected response with status {status}",
-            response.url().path()
-        ))),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The configuration sections for authentication and authorisation.
 
 use crate::{
+    admission::Admission,
     config_error::bad,
     proxy::{Proxy, ProxySection},
 };
@@ -74,10 +75,16 @@ pub struct OidcSection {
     /// Scopes to request in addition to `openid`. If empty, requests whichever of `email`,
     /// `profile` and `groups` the provider supports.
     pub scopes: Vec<String>,
-    /// The claim that lists the user's groups. Use dots to select a nested claim.
+    /// The claim that lists the user's groups. Use dots to select a nested claim. Empty if the
+    /// provider has no groups.
     pub groups_claim: String,
     /// Whether to trust the `email` claim if the provider does not report whether it is verified.
     pub trust_email: bool,
+    /// Claim values that a user needs to sign in, as `CLAIM=VALUE`. Entries for the same claim are
+    /// alternatives.
+    pub required_claims: Vec<String>,
+    /// If not empty, a user needs a verified email address in one of these domains to sign in.
+    pub allowed_email_domains: Vec<String>,
 }
 
 /// A `[code_hosts.NAME]` section: a code host on which users can link their accounts.
@@ -127,6 +134,8 @@ impl Default for OidcSection {
             scopes,
             groups_claim,
             trust_email: false,
+            required_claims: Vec::new(),
+            allowed_email_domains: Vec::new(),
         }
     }
 }
@@ -167,6 +176,7 @@ impl AccessSettings {
                 return Err(bad("oidc.client_id", "must be set when `issuer` is set"));
             }
         }
+        Admission::new(oidc)?;
         Proxy::new(proxy)?;
         if !self.is_required() && !grants.is_empty() {
             return Err(bad(
@@ -240,6 +250,10 @@ mod tests {
         assert_eq!(refused(|it| it.access.url = "http://search.example.org".into()), "access.url");
         assert_eq!(refused(|it| it.oidc.client_id = "ax".into()), "oidc.issuer");
         assert_eq!(refused(|it| it.oidc.issuer = "http://id.example.org".into()), "oidc.issuer");
+        assert_eq!(
+            refused(|it| it.oidc.required_claims = vec!["hd".into()]),
+            "oidc.required_claims"
+        );
         assert_eq!(refused(|it| it.proxy.peers = vec!["0.0.0.0/0".into()]), "proxy.peers");
         assert_eq!(refused(|it| it.grants = [("a".into(), Grant::default())].into()), "grants");
     }

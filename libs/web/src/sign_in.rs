@@ -49,10 +49,14 @@ async fn begin(State(state): State<HttpState>, request: Parts) -> Response {
 }
 
 async fn finish(State(state): State<HttpState>, request: Parts) -> Response {
-    let signed_in = async {
-        state.gate.finish_sign_in(&request.headers, &Params::lenient(request.uri.query())?).await
+    let params = match Params::lenient(request.uri.query()) {
+        Ok(params) => params,
+        Err(fault) => return failed(&fault, "/auth/login"),
     };
-    match signed_in.await {
+    if let Some(retry) = state.gate.retry_sign_in(&request.headers, &params).await {
+        return away(retry);
+    }
+    match state.gate.finish_sign_in(&request.headers, &params).await {
         Err(fault) => failed(&fault, "/auth/login"),
         Ok((person, secret, flow)) => {
             let details =
