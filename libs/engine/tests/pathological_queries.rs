@@ -217,7 +217,7 @@ fn every_query_of_death_ends() {
     assert!(grown < MAX_GROWTH, "grew by {grown} bytes");
 }
 
-/// What broke: every place was stored before the first was shown, without any check of the time.
+/// A reference search stays bounded in a file that consists only of the name.
 #[test]
 fn references_of_a_name_that_a_text_is_made_of_end() {
     const PLACES: usize = 10 << 20;

@@ -268,7 +268,8 @@ mod tests {
         text.encode_utf16().flat_map(u16::to_le_bytes).collect()
     }
 
-    /// What broke: two Chinese characters were taken for Japanese, though the file said what it was in.
+    /// A declared encoding takes precedence over detection, which can mistake short Chinese text
+    /// for Japanese.
     #[test]
     fn a_text_that_names_its_encoding_is_in_that() {
         for (head, name) in [

@@ -291,7 +291,7 @@ mod tests {
         assert_eq!(read_skeleton(compiled, text, &timer).unwrap().definitions, whole);
     }
 
-    /// What broke: all elapsed time counted, so that threads of the lowest priority gave up texts after little work.
+    /// The parse time limit excludes the time for which a low-priority thread waits for the CPU.
     #[test]
     #[cfg(any(target_os = "linux", target_os = "macos"))]
     fn a_text_is_not_given_up_because_of_other_threads() {

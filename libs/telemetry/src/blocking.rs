@@ -158,7 +158,7 @@ mod tests {
         assert!((1..=MAX_WARM_THREADS).contains(&num_warm), "{num_warm}");
     }
 
-    /// What broke: a node that was told to end logged an error about a panic.
+    /// A task that is cancelled during shutdown is not logged as a panic.
     #[tokio::test]
     async fn a_cancelled_task_is_no_panic() {
         let task = tokio::spawn(std::future::pending::<()>());

@@ -156,7 +156,7 @@ impl Telemetry {
 mod tests {
     use super::*;
 
-    /// What broke: `warning` passed for valid, and silenced everything.
+    /// If `warning` were accepted as a filter, it would silence all logs.
     #[test]
     fn a_misspelt_level_is_refused_with_the_one_that_was_meant() {
         let check = |filter: &str| {

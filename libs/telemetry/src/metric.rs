@@ -181,7 +181,7 @@ mod tests {
         }
     }
 
-    /// What broke: an alert on a shard that stood still here went on after it had moved away.
+    /// A shard's gauges are removed when it moves to another process, so that their alerts resolve.
     #[test]
     fn gauges_of_what_moved_away_are_gone_until_they_are_set_again() {
         let set = |shard: &'static str| {

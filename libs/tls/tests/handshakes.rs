@@ -90,7 +90,7 @@ async fn new_certificates_are_taken_and_damaged_ones_are_not() {
     }
 }
 
-/// What broke: the authorities of a system, some of which have ended, raised an alert.
+/// An expired CA in a bundle must not trigger the expiry alert while other CAs in it are valid.
 #[test]
 fn a_chain_ends_with_its_first_certificate_and_authorities_with_their_last() {
     let (new, old) = (Authority::new().unwrap(), Authority::new_expired().unwrap());

@@ -67,7 +67,7 @@ mod tests {
     };
     use ax_harness::{Etcd, eventually};
 
-    /// What broke: nobody compacted, and etcd was full after some days.
+    /// Without compaction, old revisions fill etcd's quota.
     #[tokio::test]
     async fn history_is_forgotten_once_it_is_old_and_keys_stay() {
         let server = Etcd::start().await.unwrap();

@@ -160,7 +160,7 @@ async fn everything_is_there_when_opened_again() {
     assert_eq!(appended[0].offset, Offset(3), "positions are never given twice");
 }
 
-/// What broke: the lost end was noticed only until the file had grown as far again.
+/// A truncated log is detected even after the file has grown past its old length.
 #[tokio::test]
 async fn a_file_put_back_from_a_copy_is_noticed_however_long_it_has_grown() {
     let folder = tempfile::tempdir().unwrap();

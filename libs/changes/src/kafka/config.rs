@@ -245,7 +245,7 @@ mod tests {
         }
     }
 
-    /// What broke: such a setting was taken, and had no effect.
+    /// An operator's setting either takes effect or is rejected. It is never ignored.
     #[test]
     fn what_an_operator_sets_counts_or_is_refused() {
         let plain = KafkaConfig::new("localhost:9092", "topic", 4);

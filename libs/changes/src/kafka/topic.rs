@@ -318,8 +318,8 @@ mod tests {
         }
     }
 
-    /// What broke: a stream with the brokers' own replication was created with one copy in sync, even against a
-    /// default of two.
+    /// A new topic never requires fewer in-sync replicas than the brokers' default, as long as it
+    /// has that many replicas.
     #[test]
     fn durability_is_never_lowered() {
         for (copies, by_default, wanted) in [

@@ -78,7 +78,7 @@ async fn a_topic_gets_as_many_copies_as_there_are_brokers_for() -> Result<()> {
         .await
 }
 
-/// What broke: an append needed fewer brokers than the operator's default says.
+/// An append requires at least as many in-sync replicas as the brokers' default.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_topic_needs_as_many_brokers_as_their_default_says() -> Result<()> {
     let first = Kafka::start_set("min.insync.replicas=3").await?;
@@ -88,7 +88,6 @@ async fn a_topic_needs_as_many_brokers_as_their_default_says() -> Result<()> {
     Ok(())
 }
 
-/// What broke: errors of a partition were invisible, though nothing could be read.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_partition_without_a_leader_is_an_error() -> Result<()> {
     let first = Kafka::start().await?;

@@ -284,7 +284,8 @@ mod tests {
     use bytes::Bytes;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    /// What broke: a merge waited for searches before each document, also before those that it only copied.
+    /// A merge yields to searches before a document that it parses, but not before a document that
+    /// it only copies.
     #[test]
     fn only_texts_that_are_parsed_give_way() {
         let pending = |doc| PendingDoc {

@@ -337,7 +337,7 @@ async fn names_of_all_shards_are_merged_in_order() {
     assert!(version.starts_with("g1.0:10,"), "{version}");
 }
 
-/// What broke: of two questions for one answer each had the whole time.
+/// The requests that make up one response share a single deadline.
 #[tokio::test]
 async fn the_deadline_of_a_question_counts_from_when_it_was_asked() {
     let root = root(&["a"], &[("a", Behaviour::Well)]);

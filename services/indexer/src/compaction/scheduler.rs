@@ -338,7 +338,7 @@ mod tests {
         SegmentEntry { num_unparsed: 1, unparsed_bytes: 1, ..entry(id, 1) }
     }
 
-    /// What broke: who looked elsewhere in between went to the end of the queue.
+    /// A shard keeps its place in the parse queue while it does other work.
     #[tokio::test]
     async fn a_busy_shard_keeps_its_place_among_those_who_wait_to_parse() {
         let (mut scheduler, config, _folder) = scheduler().await;
@@ -369,7 +369,7 @@ mod tests {
         assert_eq!(config.parsing.available_permits(), 1);
     }
 
-    /// What broke: it ended the worker's run, and the next one began with the same.
+    /// A failed compaction does not stop the worker, and is not retried immediately.
     #[tokio::test]
     async fn work_that_fails_is_backed_off_and_other_work_begins() {
         let (mut scheduler, config, _folder) = scheduler().await;
@@ -446,7 +446,7 @@ mod tests {
         assert!(scheduler.merging.running.is_some());
     }
 
-    /// What broke: a newer segment that expunging could not read kept all of them from being merged.
+    /// Segments remain eligible for merging after an attempt to expunge them has failed.
     #[tokio::test]
     async fn what_could_not_be_expunged_is_merged() {
         let (mut scheduler, _config, _folder) = scheduler().await;

@@ -108,7 +108,8 @@ fn a_request_begins_a_rebuild_once_whatever_the_stream_says() {
     check(&manifest(4, under_way(5, 2, 2)), 6, Ok(()), "begin 6");
 }
 
-/// What broke: the documents of a repository that nobody can read any more disappeared without a word.
+/// A rebuild does not silently drop the documents of a repository whose source can no longer be
+/// read.
 #[test]
 fn nothing_that_only_the_index_has_is_dropped_unasked() {
     let (idle, under_way) = (serving(manifest(0, None)), serving(manifest(4, under_way(5, 2, 2))));
@@ -134,7 +135,8 @@ fn what_reached_its_target_is_served() {
     check(&manifest(0, under_way(1, 21, 20)), 1, Err(away), "activate");
 }
 
-/// What broke: it could neither read what had come meanwhile nor be activated without that, and stood still for good.
+/// A rebuild restarts if the changes after its target cannot be read, because it could never be
+/// activated.
 #[test]
 fn a_rebuild_that_cannot_read_on_past_its_target_begins_again() {
     let past = serving(manifest(0, under_way(1, 21, 20)));

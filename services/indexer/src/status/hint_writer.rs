@@ -171,7 +171,7 @@ mod tests {
         eventually(LONG, "the hint is stored", look).await.unwrap();
     }
 
-    /// What broke: each manifest wrote a key, and etcd was full after some days.
+    /// Hints are coalesced, because one write per manifest would fill etcd's quota.
     #[tokio::test]
     async fn many_hints_are_few_writes_and_the_last_one_is_written() {
         let (store, _folder) = store().await;
@@ -189,8 +189,8 @@ mod tests {
         assert!((1..=4).contains(&writes), "{writes}");
     }
 
-    /// What broke: the last hint of an owner that ended replaced the first one of its successor, for as long as the
-    /// successor wrote the same one again and again.
+    /// If a former owner's late hint overwrites the current owner's, the current owner writes its
+    /// hint again, even if it is unchanged.
     #[tokio::test]
     async fn a_late_hint_of_a_former_owner_is_replaced() {
         let (store, _folder) = store().await;

@@ -12,8 +12,8 @@ fn gauge(metrics: &PrometheusHandle, name: &str) -> Result<f64> {
     Ok(value.context("it is not there")?.parse()?)
 }
 
-/// What broke: the last value stood there for ever, and an alert with it. On one thread, which alone has
-/// the recorder.
+/// A stale gauge would keep its alert firing. The test runs on one thread, because the recorder is
+/// thread-local.
 #[tokio::test]
 async fn the_gauges_of_a_shard_that_moved_away_are_gone() -> Result<()> {
     let recorder = PrometheusBuilder::new().build_recorder();
@@ -42,7 +42,7 @@ async fn the_gauges_of_a_shard_that_moved_away_are_gone() -> Result<()> {
     indexer.stop().await
 }
 
-/// What broke: each batch of a rebuild counted as a late push, and somebody was paged.
+/// The batches of a rebuild do not count as late pushes, which would trigger an alert.
 #[tokio::test]
 async fn a_rebuild_is_no_late_push() -> Result<()> {
     let recorder = PrometheusBuilder::new().build_recorder();

@@ -63,8 +63,8 @@ async fn world_of(broker: &Kafka) -> Result<Fixture> {
     Ok(fixture)
 }
 
-/// What broke: a shard of the first release was unprotected against a stream that lost its end, for as long as no change
-/// came.
+/// A shard written by the first release is protected against stream truncation without waiting for
+/// a new change.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_manifest_without_a_leader_epoch_gets_one_from_its_next_owner() -> Result<()> {
     let broker = Kafka::start().await?;
@@ -102,8 +102,8 @@ async fn a_quiet_stream_is_not_taken_for_old() -> Result<()> {
     Ok(())
 }
 
-/// What broke: nothing became searchable, and the status said that all was done; later, the indexer said that it was
-/// ready.
+/// If the indexer may not read the stream, the shard's status reports the failure and the indexer
+/// is not ready.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_that_may_not_be_read_is_a_fault_of_its_shard() -> Result<()> {
     let broker = Kafka::start().await?;

@@ -19,7 +19,7 @@ async fn cluster(endpoint: String) -> Result<Cluster> {
     Ok(Cluster::new(Arc::new(EtcdStore::connect(config).await?)))
 }
 
-/// What broke: the note waited in memory until coordination was back, and ended with its indexer.
+/// The note survives even if the indexer exits before the coordination store recovers.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_indexer_that_ends_while_coordination_is_away_leaves_its_note() -> Result<()> {
     let etcd = Etcd::start().await?;

@@ -58,8 +58,7 @@ async fn many_small_batches_are_merged_and_nothing_changes() -> Result<()> {
     Ok(())
 }
 
-/// What broke: an upload that did not end held its shard up for half an hour, and every light was green; nor did the
-/// indexer hear that it was to end.
+/// A hanging upload is reported, and does not prevent the indexer from shutting down.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_store_that_does_not_answer_is_reported_and_can_be_left() -> Result<()> {
     let (mut fixture, faults) = faulty_world().await?;
@@ -79,7 +78,7 @@ async fn a_store_that_does_not_answer_is_reported_and_can_be_left() -> Result<()
     Ok(())
 }
 
-/// What broke: a worker that hung anywhere but at an upload looked well, and so did its lag.
+/// A worker that hangs outside an upload is reported too, with its current lag.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_worker_that_hangs_is_reported() -> Result<()> {
     let (mut fixture, faults) = faulty_world().await?;
@@ -104,7 +103,7 @@ async fn a_worker_that_hangs_is_reported() -> Result<()> {
     Ok(())
 }
 
-/// What broke: segments as large as they may be merge no more, and what died in them stayed for ever.
+/// Dead documents are removed from segments that are too large to merge.
 #[tokio::test(flavor = "multi_thread")]
 async fn what_died_in_a_segment_that_merges_no_more_is_dropped() -> Result<()> {
     let mut fixture = Fixture::new().await?;
@@ -140,8 +139,6 @@ async fn until_docs(fixture: &Fixture, wanted: u64) -> Result<()> {
     Ok(())
 }
 
-/// What broke: a merge that failed stopped the worker, which then started with the same merge, so that no change was
-/// applied any more.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_segment_that_cannot_be_merged_stops_neither_changes_nor_other_merges() -> Result<()> {
     let mut fixture = Fixture::new().await?;

@@ -61,7 +61,8 @@ async fn an_operators_request_rebuilds_beside_what_is_served() -> Result<()> {
     Ok(())
 }
 
-/// What broke: the documents of a repository that only the index still had disappeared, and nobody told.
+/// A requested rebuild waits, and reports why, if it would drop documents that only the index still
+/// has.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_request_waits_for_what_the_stream_lost() -> Result<()> {
     let fixture = Fixture::new().await?;
@@ -114,7 +115,7 @@ async fn repair_of_a_lost_shard_waits_for_a_repository_of_an_earlier_stream() ->
     Ok(())
 }
 
-/// What broke: it waited for the lost records, and what was served stood still.
+/// A rebuild does not wait for records that the stream has lost.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_rebuild_whose_target_was_lost_begins_again() -> Result<()> {
     let fixture = Fixture::new().await?;
@@ -181,7 +182,7 @@ async fn forgetful(fixture: &mut Fixture) -> Result<Arc<EmbeddedLog>> {
     Ok(log)
 }
 
-/// What broke: the shard stood still until somebody typed a command.
+/// The shard recovers from a recreated stream without an operator's command.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_created_again_is_indexed_once_ingest_has_filled_it() -> Result<()> {
     let mut fixture = Fixture::new().await?;
@@ -209,8 +210,8 @@ async fn a_stream_created_again_is_indexed_once_ingest_has_filled_it() -> Result
     sound_chain(&fixture).await.map(drop)
 }
 
-/// What broke: a file that was put back from a copy had lost its end, and once it had grown as far again, the shard read
-/// on behind what had come meanwhile.
+/// After the log is restored from a copy, the shard reads from the truncation point, even if the
+/// log has grown past the shard's position.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_put_back_from_a_copy_is_read_from_where_it_was_cut() -> Result<()> {
     let mut fixture = Fixture::new().await?;
@@ -265,7 +266,7 @@ async fn a_stream_created_again_without_ingest_waits_for_an_operator() -> Result
     sound_chain(&fixture).await.map(drop)
 }
 
-/// What broke: a request from before the loss, which had to wait, was taken for consent to it.
+/// A rebuild request that predates a data loss does not authorise dropping the lost documents.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_request_from_before_a_loss_is_no_consent_to_it() -> Result<()> {
     let mut fixture = Fixture::new().await?;
@@ -287,9 +288,8 @@ async fn a_request_from_before_a_loss_is_no_consent_to_it() -> Result<()> {
     sound_chain(&fixture).await.map(drop)
 }
 
-/// The stream is created again while a rebuild of it is under way: what was read of the old one is
-/// never mixed with the new one, and a later request begins anew. What broke: the new stream was taken for the old one
-/// that had lost its end, so that the shard waited for ever.
+/// If the stream is recreated during a rebuild, records of the two streams are never mixed, and a
+/// later request restarts the rebuild. The new stream is not mistaken for a truncated old one.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_rebuild_of_a_stream_that_is_gone_is_begun_anew_by_the_next_request() -> Result<()> {
     let (mut fixture, faults) = faulty_world().await?;

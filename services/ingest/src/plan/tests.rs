@@ -43,7 +43,7 @@ fn other_facts_are_emitted_without_any_path() {
     assert!(matches!(plan(&begun, &old, 0), Step::Emit(_)), "the stream may hold the others");
 }
 
-/// What broke: a checkpoint said that all was emitted, and the stream had lost it.
+/// Changes that the stream has lost are emitted again, even if the checkpoint covers them.
 #[test]
 fn what_the_stream_lost_is_emitted_again() {
     let here = at(&[("m", 2)], 1);
@@ -58,7 +58,7 @@ fn what_the_stream_lost_is_emitted_again() {
     assert_eq!((anew.olds[0].state.branches.len(), anew.as_of), (0, 9));
 }
 
-/// What broke: a repository whose checkpoint was lost disappeared until it was imported again.
+/// A repository whose checkpoint was lost stays searchable while it is imported again.
 #[test]
 fn the_first_import_replaces_what_a_lost_checkpoint_may_have_left() {
     let Step::Emit(step) = plan(&Known::default(), &at(&[("main", 1)], 4), 9_999) else {
@@ -68,7 +68,7 @@ fn the_first_import_replaces_what_a_lost_checkpoint_may_have_left() {
     assert_eq!(step.as_of, 9, "the numbers of a lost checkpoint are smaller than the time");
 }
 
-/// What broke: each interruption of a first import took away what was there already.
+/// Resuming a first import does not delete the files that it has already emitted.
 #[test]
 fn a_first_import_that_was_interrupted_takes_nothing_away() {
     let here = at(&[("main", 1)], 1);

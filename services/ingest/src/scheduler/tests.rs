@@ -29,7 +29,7 @@ fn one_check_per_interval_and_never_two_at_a_time() {
     assert_eq!(s.next_due(), Some(at(110)));
 }
 
-/// What broke: a remote that took 4 s to answer was asked every 40 s, whatever its interval.
+/// A remote's response time does not lengthen its polling interval.
 #[test]
 fn a_slow_remote_keeps_its_interval() {
     for (took, wait) in [(4, 10), (30, 30)] {
@@ -63,7 +63,7 @@ fn a_full_lane_does_not_hold_up_the_other() {
     assert_eq!(s.take_due(at(3)), ["y"]);
 }
 
-/// What broke: as many clones as there are places kept pushes to other remotes waiting until one had ended.
+/// Clones cannot occupy every slot, so pushes to other remotes do not wait for them.
 #[test]
 fn first_imports_keep_no_push_waiting() {
     let mut s = scheduler(&[]);

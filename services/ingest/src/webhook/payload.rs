@@ -421,7 +421,7 @@ mod tests {
         assert_eq!(id(Host::GitLab, system), "lab.example/15");
     }
 
-    /// What broke: GitHub sends a form unless told otherwise, and its ping was refused.
+    /// GitHub sends form-encoded payloads by default, including its ping.
     #[test]
     fn a_form_has_the_same_in_a_field() {
         let body =

@@ -55,7 +55,7 @@ fn num_wakeups() -> u64 {
     tasks.filter(of_client).filter_map(sleeps).sum()
 }
 
-/// What broke: the client connected anew as soon as it was refused, thousands of times a second, on a core of its own.
+/// The client backs off after a refused connection, instead of reconnecting in a busy loop.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_absent_broker_costs_a_few_wakeups_for_each_question() {
     let mut kafka = Kafka::start().await.unwrap();

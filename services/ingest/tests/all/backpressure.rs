@@ -11,8 +11,7 @@ use tokio_util::sync::CancellationToken;
 const NUM_FILES: usize = 600;
 const FILE_BYTES: usize = 50_000;
 
-/// What broke: an import was appended as fast as the stream took it, and whoever pushed then waited until all of
-/// it was indexed.
+/// An import is throttled, so that a push does not wait until the whole import is indexed.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_push_stands_before_most_of_an_import() {
     let (pushed, imported) = (Repo::new(), Repo::new());

@@ -208,7 +208,8 @@ async fn a_removed_repository_leaves_nothing() {
     }
 }
 
-/// What broke: everything that a lost checkpoint had left was deleted first, and so missing until the import's end.
+/// Files left by a lost checkpoint stay searchable during the import, instead of being deleted
+/// first.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_first_import_replaces_what_a_lost_checkpoint_may_have_left_behind() {
     let repo = Repo::new();

@@ -7,7 +7,7 @@ use ax_proto::cluster::{IngestCheckpoint, Registration};
 use std::{path::Path, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-/// What broke: each repository was looked at twice a second for ever.
+/// An idle repository is polled less often.
 #[tokio::test(flavor = "multi_thread")]
 async fn who_does_not_move_is_left_alone() {
     let repo = Repo::new();
@@ -56,7 +56,8 @@ async fn who_does_not_move_is_left_alone() {
     task.await.unwrap();
 }
 
-/// What broke: each thorough look opened the repository, which was most of what thousands of them cost.
+/// A full check does not open an unchanged repository, because opening dominates the cost of the
+/// check.
 #[tokio::test(flavor = "multi_thread")]
 async fn who_does_not_move_is_not_opened() {
     let repo = Repo::new();

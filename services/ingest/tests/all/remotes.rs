@@ -185,7 +185,7 @@ fn blake3_of(n: u64) -> [u8; 32] {
     *blake3::hash(&n.to_le_bytes()).as_bytes()
 }
 
-/// What broke: a remote with SHA-256 object names was refused, though git makes such repositories.
+/// A remote with SHA-256 object names can be imported.
 #[tokio::test(flavor = "multi_thread")]
 async fn with_sha256_names() {
     let repo = Repo::of_sha256();

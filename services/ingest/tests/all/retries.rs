@@ -58,7 +58,7 @@ async fn a_file_that_comes_back_is_read() {
     }
 }
 
-/// What broke: once coordination had lost it, nobody said any more that files are missing.
+/// Missing files are reported again after the coordination store has lost the report.
 #[tokio::test(flavor = "multi_thread")]
 async fn missing_files_are_told_by_each_process() {
     let repo = Repo::new();

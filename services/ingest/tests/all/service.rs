@@ -50,7 +50,8 @@ async fn repositories_are_followed_until_they_are_removed() {
     task.await.unwrap();
 }
 
-/// What broke: only coordination had it, and nobody corrected it. A repository that was well again stayed failing.
+/// The next check corrects a stale status in the coordination store, so a recovered repository does
+/// not stay failing.
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_said_of_a_repository_is_true_again_after_a_look() {
     let repo = Repo::new();
@@ -83,8 +84,8 @@ async fn what_is_said_of_a_repository_is_true_again_after_a_look() {
     task.await.unwrap();
 }
 
-/// What broke: a process that had lost the repository went on emitting, died before it could say so, and its paths
-/// stayed as it had seen them.
+/// A former owner may emit stale changes and crash before it reports them. The affected paths are
+/// emitted again.
 #[tokio::test(flavor = "multi_thread")]
 async fn what_was_overtaken_is_emitted_again() {
     let repo = Repo::new();
@@ -111,8 +112,8 @@ async fn what_was_overtaken_is_emitted_again() {
     task.await.unwrap();
 }
 
-/// What broke: a checkpoint of the first release did not say how far its changes reach, so that nobody noticed when the
-/// stream lost them after an upgrade.
+/// Checkpoints of the first release lack stream positions. The loss of their changes is still
+/// detected after an upgrade.
 #[tokio::test(flavor = "multi_thread")]
 async fn checkpoints_of_the_first_release_are_protected_after_an_upgrade() {
     let repo = Repo::new();
@@ -141,7 +142,7 @@ async fn checkpoints_of_the_first_release_are_protected_after_an_upgrade() {
     task.await.unwrap();
 }
 
-/// What broke: losses were looked for when a leader changed, and nobody leads anew when a topic is trimmed.
+/// Trimming a topic causes no leader change, but the loss must still be detected.
 #[tokio::test(flavor = "multi_thread")]
 async fn what_was_trimmed_is_emitted_again() {
     let repo = Repo::new();
@@ -237,7 +238,7 @@ async fn two_processes_share_the_work_and_one_takes_over() {
     fixture.compare(&repo);
 }
 
-/// What broke: clones held every place for remotes, and a push to another one waited until they ended.
+/// Hanging clones cannot occupy every slot, so pushes to other remotes do not wait for them.
 #[tokio::test(flavor = "multi_thread")]
 async fn clones_that_hang_keep_no_push_waiting() {
     const NUM_CLONES: usize = 12; // more than there are places

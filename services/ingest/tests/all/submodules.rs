@@ -167,7 +167,7 @@ async fn one_that_is_away_comes_later() {
     project.compare(&fixture);
 }
 
-/// What broke: without one of a submodule's trees, its parent would have been refused as damaged.
+/// A submodule with a missing tree does not make its parent repository count as damaged.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_damaged_one_does_not_stop_its_parent() {
     let project = Project::new();

@@ -118,7 +118,8 @@ async fn the_disk_shows_that_the_store_has_lost_a_shard() {
         .await;
 }
 
-/// What broke: answers lacked the changes of the whole outage, and said that they were complete.
+/// Results are marked as partial during a long store outage, because they lack the changes made
+/// since it began.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_store_that_goes_away_for_long_is_named_in_the_answers() {
     let (corpus, store, switch) = known().await;

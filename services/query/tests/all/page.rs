@@ -222,8 +222,8 @@ async fn an_address_leads_to_its_repository_and_branch() {
     assert_eq!(files_of(&answer)[0], "acme/shop:src/a.rs");
 }
 
-/// What broke: the first 50 files were taken by their scores, before they were compared with the address; and nothing
-/// knew which branch a commit is on.
+/// A file URL selects the version of its branch or commit, even if more than 50 versions of the
+/// file exist.
 #[tokio::test]
 async fn of_many_versions_an_address_has_one() {
     let corpus = Corpus::new();

@@ -362,7 +362,7 @@ async fn queries_are_not_logged_unless_asked_for() {
     assert_eq!((status, &body["field"]), (404, &Value::from("query_log.live")));
 }
 
-/// What broke: a server without files passed every load test.
+/// A load test must not pass against a server that has no files.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn thresholds_decide_the_exit_status_unless_there_is_nothing_to_search() {
     let setup = Setup::start(&[]).await.unwrap();

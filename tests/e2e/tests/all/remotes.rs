@@ -249,7 +249,7 @@ async fn submodules_are_searched() {
     server.no_panics().unwrap();
 }
 
-/// What broke: git's own configuration was ignored, and a private repository that was renamed was never found again.
+/// Ingest honours git's own configuration, and follows a private repository that was renamed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_git_is_told_counts() {
     let folder = tempfile::tempdir().unwrap();

@@ -192,7 +192,8 @@ async fn a_query_node_with_another_number_of_shards_is_refused() {
     new.refuses_its_shards().await.unwrap();
 }
 
-/// What broke: the first role to start after etcd had lost its data formed a cluster as its own configuration said.
+/// After etcd loses its data, the first role to start does not form a new cluster from its own
+/// configuration.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_emptied_etcd_makes_no_other_cluster() {
     let mut fixture = Fixture::start().await.unwrap();
@@ -229,7 +230,7 @@ async fn a_query_node_needs_to_read_the_store_and_no_more() {
     assert!(!log.contains("AX-S004") && !log.contains("ERROR"), "{log}");
 }
 
-/// What broke: it asked the store what the cluster is like before it listened.
+/// A query node starts listening before it reads the cluster's shape from the object store.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_query_node_answers_while_it_waits_for_the_store() {
     let fixture = Fixture::start().await.unwrap();
@@ -279,7 +280,7 @@ async fn a_query_node_that_is_told_to_end_drains_first() {
     assert!(signalled.elapsed() >= Duration::from_secs(1), "it exited before the drain was over");
 }
 
-/// What broke: the drain was shorter than a balancer takes to notice, unless it was told to look more often.
+/// The drain lasts long enough for a load balancer with default health checks to notice it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_restart_behind_a_plain_balancer_and_no_query_fails() {
     let fixture = Fixture::start().await.unwrap();

@@ -97,7 +97,8 @@ async fn connections_work_again_once_it_is_over() {
     echo(&mut after).await.unwrap();
 }
 
-/// What broke: a request reached its server if the proxy saw it before it saw the fault, which was left to chance.
+/// No request reaches the server after the fault is set, whichever of the two the proxy notices
+/// first.
 #[tokio::test]
 async fn nothing_passes_once_connections_are_to_end() {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();

@@ -207,8 +207,8 @@ async fn a_killed_broker_loses_nothing_and_readers_go_on() -> Result<()> {
     Ok(())
 }
 
-/// What broke: the old position was taken again as soon as the stream had grown past it, and what had taken the
-/// place of the lost records was never read.
+/// A position from before a truncation stays invalid after the stream has grown past it. Otherwise
+/// the reader would skip the records that replaced the lost ones.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_that_lost_its_end_is_noticed_however_long_it_has_grown() -> Result<()> {
     let (mut broker, part) = (Kafka::start().await?, ShardId(0));
@@ -262,7 +262,7 @@ async fn a_stream_that_lost_its_end_is_noticed_however_long_it_has_grown() -> Re
         .context("what was appended since is there")
 }
 
-/// What broke: the library read on behind it, and said so in its log alone.
+/// By default, the Kafka library only logs a corrupt record and continues after it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_damaged_record_is_an_error_and_not_skipped() -> Result<()> {
     let mut broker = Kafka::start().await?;
@@ -283,8 +283,8 @@ async fn a_damaged_record_is_an_error_and_not_skipped() -> Result<()> {
     Ok(())
 }
 
-/// What broke: without DESCRIBE_CONFIGS nothing started, and without READ nothing was read and nobody told. Ingest, which
-/// asks after a change of leader whether all is still there, took the same refusal for a broker that is away.
+/// A missing DESCRIBE_CONFIGS permission does not prevent startup. A missing READ permission is
+/// reported as such, and is not mistaken for an unavailable broker.
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_not_allowed_is_said_when_it_matters() -> Result<()> {
     let mut broker = Kafka::start().await?;
@@ -330,7 +330,7 @@ async fn what_is_not_allowed_is_said_when_it_matters() -> Result<()> {
     Ok(())
 }
 
-/// What broke: somebody adds a partition, which no topic ever loses again, and no process starts any more.
+/// Partitions cannot be removed from a topic, so an extra partition must not prevent startup.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_further_partition_does_no_harm() -> Result<()> {
     use rdkafka::admin::NewPartitions;
@@ -385,8 +385,8 @@ async fn no_broker_is_unavailable() -> Result<()> {
     Ok(())
 }
 
-/// What broke: a broker that wakes after its session has ended is fenced for a moment, and lists no brokers. Clients that
-/// asked just then never connected again.
+/// A broker that resumes after its session has expired is briefly fenced, and lists no brokers.
+/// Clients that receive this metadata must still reconnect.
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_outlive_metadata_without_brokers() -> Result<()> {
     let mut kafka = Kafka::start().await?;

@@ -245,7 +245,8 @@ async fn an_old_copy_that_was_begun_is_not_taken_up() {
     assert_eq!(loaded.branches[0].tree, "2", "an emission may go on without a write before it");
 }
 
-/// What broke: a process that began after coordination had been full emitted everything again.
+/// A new process does not trust a stale copy left by a full coordination store, which would make it
+/// emit everything again.
 #[tokio::test]
 async fn a_process_that_begins_relies_on_no_old_copy() {
     let fixture = Fixture::new();
@@ -258,7 +259,7 @@ async fn a_process_that_begins_relies_on_no_old_copy() {
     assert_eq!((loaded.number, loaded.at_ms), (2, 2));
 }
 
-/// What broke: on a busy cluster each comparison told of records that coordination had lost.
+/// A record that is written during a comparison is not reported as lost.
 #[tokio::test]
 async fn what_is_written_during_a_comparison_is_not_lost() {
     let fixture = Fixture::new();
@@ -272,7 +273,8 @@ async fn what_is_written_during_a_comparison_is_not_lost() {
     assert_eq!(fixture.compare(false).await, 2);
 }
 
-/// What broke: versions long replaced are deleted, and their numbers were free for who read an old backup.
+/// A writer that read an old backup cannot reuse a version number, even if that version has since
+/// been deleted.
 #[tokio::test]
 async fn a_number_of_long_ago_is_not_used_again() {
     let fixture = Fixture::new();
@@ -345,7 +347,7 @@ async fn a_checkpoint_that_a_full_coordination_store_missed_is_trusted_only_by_i
     assert!(!load(&Replicator::new(writer.cluster.clone(), empty)).await.unwrap().lost);
 }
 
-/// What broke: an indexer kept it in memory while coordination refused it, and ended.
+/// A note that the coordination store rejected is delivered later, exactly once.
 #[tokio::test]
 async fn a_note_that_coordination_refused_comes_later_and_once() {
     let fixture = Fixture::new();

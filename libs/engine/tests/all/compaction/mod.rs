@@ -88,8 +88,7 @@ fn so_it_does_with_other_parameters() {
     }
 }
 
-/// What broke: segments near the largest size were not merged any more, and their dead documents stayed forever. A
-/// corpus that was replaced five times took five times its space.
+/// The control case: without expunging, segments near the maximum size retain their dead documents.
 #[test]
 fn without_checks_dead_documents_pile_up() {
     let never = MergePolicy { expunge_percent: u64::MAX, ..MergePolicy::default() };

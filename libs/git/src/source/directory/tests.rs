@@ -61,7 +61,7 @@ impl Folder {
     }
 }
 
-/// What broke: a folder of 78,000 files said "0 of 0" until all of it was read.
+/// A directory scan reports progress before it has finished.
 #[test]
 fn a_scan_says_how_far_it_is() {
     let folder = Folder::new(&[("a", "four"), ("b", "four"), ("deep/c", "four")]);

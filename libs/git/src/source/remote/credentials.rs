@@ -135,7 +135,7 @@ mod tests {
         }
     }
 
-    /// What broke: a byte order mark made the first line one of no server.
+    /// A byte order mark does not invalidate the first line.
     #[test]
     fn a_file_is_read_as_editors_save_it() {
         let lines = "https://a:1@one.example\r\nhttps://b:2@two.example\r\n";

@@ -134,7 +134,7 @@ pub fn read_authorities(file: &Path) -> io::Result<Vec<Certificate>> {
 mod tests {
     use super::*;
 
-    /// What broke: a byte order mark hid the first certificate of a file.
+    /// A byte order mark does not hide the first certificate.
     #[test]
     fn certificates_are_read_as_editors_save_them() {
         let certificate = "-----BEGIN CERTIFICATE-----\r\nAAAA\r\n-----END CERTIFICATE-----\r\n";
