@@ -95,10 +95,10 @@ lint: precheck deny ## Check formatting, lints, documentation, licences, alerts 
 	python3 tests/kubernetes/settings.py docs/reference/configuration.md helm/automatosx/values.schema.json
 	tools/helm_reference.py --check
 
-reference: ## Regenerate the CLI and Helm chart pages in docs/reference
+reference: ## Regenerate the CLI, HTTP API and Helm chart pages in docs/reference
 	@tests/servers/install.sh build
 	tools/helm_reference.py
-	AX_UPDATE_DOCS=1 cargo test --workspace --bin ax cli_reference_is_current
+	AX_UPDATE_DOCS=1 cargo test --workspace --bin ax --test all reference_is_current
 
 docs: ## Build the manual as a static site: target/site. RUSTDOC_SKIP=1 leaves out the Rust SDK
 	tools/docs/build.sh $(TARGET)/site

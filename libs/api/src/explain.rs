@@ -1,4 +1,4 @@
-//! The JSON types of query explanations, as documented in `docs/reference/api.md`.
+//! The JSON types of query explanations, as documented in `docs/reference/api-routes.md`.
 
 use ax_proto::search as pb;
 use schemars::JsonSchema;

@@ -14,7 +14,8 @@
 //!    state for a handler goes into `HttpState`, which `services/query/src/serving.rs` builds.
 //! 3. Write the command in `libs/cli/src`. A subcommand goes into its parent's module. Add a new
 //!    top-level command to `services/ax/src/cli.rs`, and dispatch it in `main.rs`.
-//! 4. Document the route in `docs/reference/api.md`. `tests/e2e/tests/all/clients/openapi.rs` calls every
+//! 4. Run `make reference`, and explain any behaviour that the types do not show in
+//!    `docs/reference/api.md`. `tests/e2e/tests/all/clients/openapi.rs` calls every
 //!    `GET` by itself, but needs a request for any other method. If the route returns repository
 //!    data, add it to `services/query/tests/all/permissions/world.rs`.
 

@@ -1,4 +1,4 @@
-//! The JSON types of search responses, as documented in `docs/reference/api.md`. The CLI prints the same
+//! The JSON types of search responses, as documented in `docs/reference/api-routes.md`. The CLI prints the same
 //! format.
 
 use crate::explain::{ShardPlanBody, SignalBody};

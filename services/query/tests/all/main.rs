@@ -5,6 +5,7 @@
 
 mod alone;
 mod api;
+mod api_reference;
 mod browse;
 mod connections;
 mod facts;

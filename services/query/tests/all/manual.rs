@@ -1,4 +1,4 @@
-//! The manual at `/docs`, and whether its API reference matches the server's routes.
+//! The manual at `/docs`, and whether the routes that it mentions exist.
 
 use crate::support::*;
 use axum::body::Body;
@@ -90,7 +90,7 @@ async fn the_manual_can_be_searched() {
 }
 
 #[tokio::test]
-async fn api_reference_and_server_have_the_same_routes() {
+async fn api_page_mentions_only_existing_routes() {
     let corpus = Corpus::new();
     let node = corpus.node().await;
     let description = get(&node, "/api/v1/openapi.json").await.json();
@@ -104,13 +104,12 @@ async fn api_reference_and_server_have_the_same_routes() {
     let mentions = words
         .filter_map(|word| Some(word[word.find("/api/v1/")?..].trim_end_matches(['.', '/'])))
         .filter(|path| *path != "/api/v1" && !path.ends_with('…'));
-    let mut documented = BTreeSet::new();
     for path in mentions {
-        let route = routes.get(path).or_else(|| routes.iter().find(|route| fits(route, path)));
-        documented.insert(*route.unwrap_or_else(|| panic!("api.md has {path}, which is no route")));
+        assert!(
+            routes.iter().any(|route| fits(route, path)),
+            "api.md has {path}, which is no route"
+        );
     }
-    let missing: Vec<_> = routes.difference(&documented).collect();
-    assert!(missing.is_empty(), "add these routes to docs/reference/api.md: {missing:?}");
 }
 
 /// Checks whether `path` is `route` with any values for its parameters.
