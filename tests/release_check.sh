@@ -29,6 +29,10 @@ check_tutorials() {
   programs=$(mktemp -d)
   add_tutorial_programs "$programs"
   for page in $pages; do
+    if grep -q wasm32-unknown-unknown "$page" && ! add_wasm_target; then
+      echo "skipped: $page needs Rust's wasm32-unknown-unknown target"
+      continue
+    fi
     "$AX_BIN" tutorial run --check "$page" || [ $? = 3 ] || failed=1
   done
   rm -r "$programs"
@@ -46,6 +50,12 @@ add_tutorial_programs() {
   [ ! -x "$gitea" ] || { install -m 755 "$gitea" "$1" && chmod 755 "$1" && PATH=$PATH:$1; }
 }
 
+# Installs the Rust target for plugins, and extends the PATH. The subshell contains the CARGO_TARGET_DIR of tools.sh.
+add_wasm_target() {
+  local extended
+  extended=$(source tests/plugins/tools.sh && need_rust && echo "$PATH") && PATH=$extended
+}
+
 check_kubernetes() {
   if [ "$(id -u)" = 0 ]; then
     tests/kubernetes/cluster.sh
@@ -57,8 +67,15 @@ check_kubernetes() {
 }
 
 check_rollout() {
-  tests/cluster/previous.sh &&
-    tests/run_ignored.sh e2e operations::rollout::no_query_fails_during_a_downgrade_to_the_previous_release_and_back
+  local previous programs failed=0
+  previous=$(tests/cluster/previous.sh) || return
+  tests/run_ignored.sh e2e operations::rollout::no_query_fails_during_a_downgrade_to_the_previous_release_and_back || failed=1
+  # Without `ax-old` on the PATH, the upgrade tutorial uses the same binary for both releases.
+  programs=$(mktemp -d)
+  ln -s "$(realpath "$previous")" "$programs/ax-old"
+  PATH=$programs:$PATH "$AX_BIN" tutorial run --check docs/tutorials/upgrade.md || [ $? = 3 ] || failed=1
+  rm -r "$programs"
+  return "$failed"
 }
 
 for name in "$@"; do
