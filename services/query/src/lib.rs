@@ -1,6 +1,8 @@
 //! The query node, which serves searches for the whole cluster by querying one replica of each
 //! shard. It reads segments from the object store through a local cache. It holds no durable state,
-//! and can serve queries without the coordination store or the change stream.
+//! and can serve queries without the coordination store or the change stream. With sign-in, however,
+//! it rejects requests once it has been unable to confirm its copy of the permissions for
+//! `access.max_age_seconds`, five minutes by default.
 //!
 //! This crate assembles and runs the node: configuration, listeners, the gRPC services, cluster
 //! membership and the open generations. The main type is [`QueryNode`]. The other parts are
