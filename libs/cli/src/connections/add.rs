@@ -56,7 +56,7 @@ pub struct AddArgs {
     urls: Vec<String>,
     #[command(flatten)]
     exclude: ExcludeArgs,
-    /// Branches to index. Defaults to all branches.
+    /// Branches to index. Defaults to all branches, up to `ingest.max_branches`.
     #[arg(long = "branch", value_name = "GLOB")]
     branches: Vec<String>,
     /// Interval between syncs with the code host. Defaults to 300.

@@ -42,7 +42,7 @@ pub enum ReposAction {
         /// Name of the repository. By default, it is derived from the source.
         #[arg(long)]
         name: Option<String>,
-        /// Branches to index, as globs. Defaults to all branches.
+        /// Branches to index, as globs. Defaults to all branches, up to `ingest.max_branches`.
         #[arg(long = "branch", value_name = "GLOB")]
         branches: Vec<String>,
         /// Repository metadata.
