@@ -26,7 +26,9 @@ pub fn find(path: &str) -> Option<&'static File> {
     let path = path.trim_end_matches('/');
     let index = if path.is_empty() { "README.md".to_owned() } else { format!("{path}/README.md") };
     [path.to_owned(), format!("{path}.md"), index].iter().find_map(|candidate| {
-        file(candidate).or_else(|| file(redirects().find(|(old, _)| old == candidate)?.1))
+        // Redirects come first, because an old path may hold a pointer page for the code host.
+        let moved = redirects().find(|(old, _)| old == candidate);
+        file(moved.map_or(candidate.as_str(), |(_, new)| new))
     })
 }
 

@@ -9,6 +9,9 @@ use markdown::Outline;
 
 const SUMMARY: &str = "docs/SUMMARY.md";
 
+/// Not a page of the manual: it points to a moved page, for the link in released images.
+const POINTER: &str = "docs/install.md";
+
 /// Maximum share of the words outside the reference that may be in table cells.
 const MAX_TABLE_PERCENT: usize = 20;
 
@@ -135,7 +138,7 @@ fn is_relative(link: &str) -> bool {
 
 fn manual_pages(tree: &Tree) -> impl Iterator<Item = &File> {
     let pages = tree.files.iter().filter(|file| file.ending() == "md" && file.path != SUMMARY);
-    pages.filter(|file| file.path.starts_with("docs/"))
+    pages.filter(|file| file.path.starts_with("docs/") && file.path != POINTER)
 }
 
 /// Returns the path from the root that `target` names on the page `from`, unless it is outside the
