@@ -72,7 +72,7 @@ fn print(args: &SymbolsArgs, answer: &Reply<SymbolsBody>) -> ExitCode {
         table(symbols).iter().for_each(line);
     }
     let summary = &answer.summary;
-    suggestions::print_missing_shards(&summary.missing);
+    suggestions::print_missing_shards(&summary.missing, &summary.shards);
     suggestions::print_symbol_suggestions(&summary.advice);
     if summary.more {
         let how = match args.limit {
