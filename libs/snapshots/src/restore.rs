@@ -118,8 +118,11 @@ impl Backups {
         write_all(&to, vec![Shape { id, generation: Generation::FIRST.0, shards: partitions }])
             .await?;
         let summary = format!(
-            "restored the index as of {} into {url}: start a cluster with this `store.url`, \
-             `cluster.shards = {partitions}` and an empty coordination store",
+            "restored the index as of {} into {url}\n\
+             standalone server: run `ax serve` with a new data directory that has this store as \
+             its `store` subdirectory, or with this `store.url`\n\
+             cluster: start it with this `store.url`, `cluster.shards = {partitions}` and an empty \
+             coordination store",
             time::format(snapshot.at_ms)
         );
         let summary = [summary].into_iter().chain(notes).collect::<Vec<_>>().join("\n");

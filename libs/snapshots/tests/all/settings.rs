@@ -67,6 +67,15 @@ async fn restore_from_a_backup_brings_back_all_settings_except_tokens() {
 }
 
 #[tokio::test]
+async fn restore_explains_how_to_start_a_standalone_server_and_a_cluster() {
+    let (_, backup) = backed_up().await;
+    let (_, summary) = restore(&backup, false).await;
+    let lines: Vec<&str> = summary.lines().collect();
+    assert!(lines[1].starts_with("standalone server: run `ax serve`"), "{summary}");
+    assert!(lines[2].starts_with("cluster: ") && lines[2].contains("shards = 1`"), "{summary}");
+}
+
+#[tokio::test]
 async fn frozen_restore_has_plugins_but_takes_no_snapshots() {
     let (_, backup) = backed_up().await;
     let (new, _) = restore(&backup, true).await;
