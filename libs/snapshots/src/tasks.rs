@@ -115,10 +115,7 @@ impl Backups {
                 .await
                 .map_err(|fault| CodedError {
                     message: format!("{summary}, but not copied: {}", fault.message),
-                    hint: format!(
-                        "run `ax snapshot copy {name} --to {}` to resume the copy",
-                        wanted.to
-                    ),
+                    hint: copy_hint(fault.code, &name, &wanted.to),
                     ..fault
                 })?;
             summary += &format!(" and {}", copied(&snapshot, &wanted.to, num_new));
@@ -141,6 +138,15 @@ impl Backups {
 
     fn open_if_named(&self, url: &str) -> Result<Option<Store>, CodedError> {
         (!url.is_empty()).then(|| self.store.other(url)).transpose()
+    }
+}
+
+/// Returns the remedy for a new snapshot that could not be copied to `url`.
+fn copy_hint(code: Code, name: &str, url: &str) -> String {
+    if code == Code::SnapshotExists {
+        format!("{url} has a different snapshot with this name; create one with another name")
+    } else {
+        format!("run `ax snapshot copy {name} --to {url}` to resume the copy")
     }
 }
 

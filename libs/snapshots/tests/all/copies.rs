@@ -88,6 +88,21 @@ async fn each_segment_is_copied_once_and_goes_with_its_last_snapshot() {
 }
 
 #[tokio::test]
+async fn resuming_a_copy_is_suggested_unless_the_backup_has_another_snapshot_of_that_name() {
+    let (lost, home) = (Bucket::formed().await, Bucket::formed().await);
+    let backup = Bucket::empty();
+    run(&lost.backups(&backup), 1, create("a", "there")).await.unwrap();
+    let conflict = run(&home.backups(&backup), 2, create("a", "there")).await.unwrap_err();
+    assert_eq!(conflict.code, Code::SnapshotExists);
+    assert!(conflict.hint.ends_with("create one with another name"), "{}", conflict.hint);
+
+    let broken = Bucket::empty();
+    broken.faults.inject(Rule::nth(0, Fault::DieAfter));
+    let outage = run(&home.backups(&broken), 3, create("b", "there")).await.unwrap_err();
+    assert!(outage.hint.contains("`ax snapshot copy b --to there`"), "{}", outage.hint);
+}
+
+#[tokio::test]
 async fn only_old_ones_of_this_cluster_expire_by_age() {
     let home = Bucket::formed().await;
     let backups = home.backups(&home);
