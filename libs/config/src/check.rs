@@ -61,7 +61,7 @@ pub fn validate(config: &Config) -> Result<(), CodedError> {
     within("ingest.spread", config.ingest.spread.into(), 1, 4096)?;
     within("ingest.concurrency", config.ingest.concurrency.into(), 1, 64)?;
     within("ingest.poll_local_ms", config.ingest.poll_local_ms, 50, 3_600_000)?;
-    within("ingest.poll_remote_seconds", config.ingest.poll_remote_seconds, 1, 86_400)?;
+    within("ingest.poll_remote_seconds", config.ingest.poll_remote_seconds, 0, 86_400)?;
     within("ingest.silence_seconds", config.ingest.silence_seconds, 1, 3600)?;
     within("ingest.fetch_seconds", config.ingest.fetch_seconds, 1, 7 * 86_400)?;
     within(

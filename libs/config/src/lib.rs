@@ -196,7 +196,7 @@ pub struct IngestSection {
     pub listen: String,
     /// Minimum interval between checks of a local repository, in milliseconds.
     pub poll_local_ms: u64,
-    /// Interval between fetches of a remote repository, in seconds.
+    /// Interval between fetches of a remote repository, in seconds. Zero means automatic.
     pub poll_remote_seconds: u64,
     /// Maximum size of a file whose contents are indexed, in bytes.
     pub max_file_bytes: u64,
@@ -407,7 +407,7 @@ impl Default for IngestSection {
         Self {
             listen: "127.0.0.1:7083".to_owned(),
             poll_local_ms: 500,
-            poll_remote_seconds: 60,
+            poll_remote_seconds: 0,
             max_file_bytes: 64 << 20,
             max_branches: 16,
             submodules: true,

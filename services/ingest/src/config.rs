@@ -40,6 +40,8 @@ pub struct IngestConfig {
     pub local_poll: Duration,
     /// Polling interval for remotes, unless the registration overrides it.
     pub remote_poll: Duration,
+    /// Whether `remote_poll` was set explicitly. If not, connections may poll less often.
+    pub is_remote_poll_fixed: bool,
     /// Retry delay after the first failure. It doubles with each further failure.
     pub retry_first: Duration,
     /// Maximum retry delay.
@@ -92,6 +94,7 @@ impl Default for IngestConfig {
             preview_above_files: 50_000,
             local_poll: Duration::from_millis(500),
             remote_poll: Duration::from_secs(60),
+            is_remote_poll_fixed: false,
             retry_first: Duration::from_secs(1),
             retry_max: Duration::from_secs(300),
             max_concurrent: 2,

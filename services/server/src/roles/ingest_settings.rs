@@ -22,7 +22,11 @@ pub fn settings(config: &Config) -> IngestConfig {
             && (config.access.submodules || !config.access_settings().is_required()),
         submodule_hosts: section.submodule_hosts.clone(),
         local_poll: Duration::from_millis(section.poll_local_ms),
-        remote_poll: Duration::from_secs(section.poll_remote_seconds),
+        remote_poll: match section.poll_remote_seconds {
+            0 => IngestConfig::default().remote_poll,
+            seconds => Duration::from_secs(seconds),
+        },
+        is_remote_poll_fixed: section.poll_remote_seconds > 0,
         max_concurrent: section.concurrency as usize,
         fetch_timeout: Duration::from_secs(section.fetch_seconds),
         access: Access {
