@@ -32,6 +32,14 @@ pub enum SourceError {
         /// The underlying transport error.
         reason: String,
     },
+    /// A remote responded with 429, or with 503 and `Retry-After`.
+    #[error("cannot fetch `{url}`: the host's rate limit was reached")]
+    Limited {
+        /// URL without credentials.
+        url: String,
+        /// Value of the `Retry-After` header, if there was one.
+        retry_after: Option<String>,
+    },
     /// The code host did not confirm the identity of the repository, so nothing was fetched.
     #[error("new commits are being held back: {0}")]
     Unconfirmed(String),
@@ -57,6 +65,7 @@ impl SourceError {
             Self::Corrupt(_) => Code::RepositoryCorrupt,
             Self::Unreachable { .. } => Code::RepositoryUnreachable,
             Self::Refused { .. } => Code::RepositoryRefused,
+            Self::Limited { .. } => Code::HostLimited,
             Self::Unconfirmed(_) => Code::RepositoryUnconfirmed,
             Self::NotARepository(_) => Code::RepositoryNotGit,
             Self::BadRegistration(_) => Code::BadRequest,

@@ -1,6 +1,6 @@
 //! An HTTP client for one origin. It sends one request at a time and respects rate limits.
 
-use crate::HostError;
+use crate::{HostError, Meter};
 use ax_model::{Code, now_ms};
 use reqwest::{
     Certificate, Method, StatusCode, Url,
@@ -8,7 +8,10 @@ use reqwest::{
     redirect::Policy,
 };
 use serde_json::Value;
-use std::time::{Duration, SystemTime};
+use std::{
+    sync::Arc,
+    time::{Duration, SystemTime},
+};
 use tokio::sync::Mutex;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -25,6 +28,8 @@ const WAIT_SECONDS: [u64; 2] = [60, 2 * 3600];
 pub(crate) struct Http {
     client: Mutex<reqwest::Client>,
     api: Url,
+    /// Shared with everything else that sends requests to the host.
+    pub meter: Option<Arc<Meter>>,
 }
 
 #[derive(Default)]
@@ -52,12 +57,16 @@ impl Http {
             .tls_certs_merge(authorities);
         let api =
             Url::parse(&format!("{api}/")).map_err(|error| HostError::failed(error.to_string()))?;
-        Ok(Self { client: Mutex::new(client.build().map_err(unreachable)?), api })
+        Ok(Self { client: Mutex::new(client.build().map_err(unreachable)?), api, meter: None })
     }
 
     /// Returns a copy of this client with its own request queue.
     pub async fn another(&self) -> Self {
-        Self { client: Mutex::new(self.client.lock().await.clone()), api: self.api.clone() }
+        Self {
+            client: Mutex::new(self.client.lock().await.clone()),
+            api: self.api.clone(),
+            meter: self.meter.clone(),
+        }
     }
 
     /// Resolves `path` against the API's base URL.
@@ -81,22 +90,13 @@ impl Http {
     pub async fn send(&self, url: &Url, request: Request<'_>) -> Result<Answer, HostError> {
         let (client, mut url) = (self.client.lock().await, url.clone());
         for tries_left in (0..MAX_TRIES).rev() {
-            let answer = send_once(&client, &url, &request).await?;
+            let answer = self.send_metered(&client, &url, &request).await?;
             // Check for a rate limit first, because GitHub reports it as 403 Forbidden.
             match (answer.rate_limit(), answer.header("location")) {
                 (Some(wait), _) if wait <= SHORT_WAIT && tries_left > 0 => {
                     tokio::time::sleep(wait).await
                 }
-                (Some(wait), _) => {
-                    let message = format!(
-                        "the host's rate limit was reached; requests resume in {} s",
-                        wait.as_secs()
-                    );
-                    return Err(HostError {
-                        wait: Some(wait),
-                        ..HostError::new(Code::HostLimited, message)
-                    });
-                }
+                (Some(wait), _) => return Err(limited(wait)),
                 (None, Some(location)) if answer.status.is_redirection() => {
                     url = self.follow(&url, location)?
                 }
@@ -104,6 +104,30 @@ impl Http {
             }
         }
         Err(HostError::failed("the host returned too many redirects"))
+    }
+
+    /// Sends one request unless the host is paused. A 429 or `Retry-After` starts a pause.
+    async fn send_metered(
+        &self,
+        client: &reqwest::Client,
+        url: &Url,
+        request: &Request<'_>,
+    ) -> Result<Answer, HostError> {
+        let Some(meter) = &self.meter else { return send_once(client, url, request).await };
+        match meter.remaining_pause() {
+            Some(wait) if wait > SHORT_WAIT => return Err(limited(wait)),
+            Some(wait) => tokio::time::sleep(wait).await,
+            None => {}
+        }
+        meter.count_request();
+        let answer = send_once(client, url, request).await?;
+        // Other limits, such as GitHub's hourly quota for a token, do not apply to git.
+        let is_for_host =
+            answer.status == StatusCode::TOO_MANY_REQUESTS || answer.retry_after().is_some();
+        if is_for_host && let Some(wait) = answer.rate_limit() {
+            meter.pause_for(wait);
+        }
+        Ok(answer)
     }
 }
 
@@ -148,10 +172,7 @@ impl Answer {
     }
 
     fn retry_after(&self) -> Option<u64> {
-        let given = self.header("retry-after")?;
-        let until =
-            |at: SystemTime| at.duration_since(SystemTime::now()).unwrap_or_default().as_secs() + 1;
-        given.parse().ok().or_else(|| httpdate::parse_http_date(given).ok().map(until))
+        parse_retry_after(self.header("retry-after")?)
     }
 
     fn checked(self, url: &Url, request: &Request<'_>) -> Result<Self, HostError> {
@@ -174,6 +195,25 @@ impl Answer {
             format!("{meaning} ({} for {})", self.status.as_u16(), url.path()),
         ))
     }
+}
+
+/// Returns how long to pause after a rate-limited response, given its `Retry-After` header.
+pub fn rate_limit_wait(retry_after: Option<&str>) -> Duration {
+    let seconds = retry_after.and_then(parse_retry_after).unwrap_or(WAIT_SECONDS[0]);
+    Duration::from_secs(seconds.clamp(1, WAIT_SECONDS[1]))
+}
+
+/// Converts a `Retry-After` value, which is a number of seconds or a date, to seconds from now.
+fn parse_retry_after(given: &str) -> Option<u64> {
+    let until =
+        |at: SystemTime| at.duration_since(SystemTime::now()).unwrap_or_default().as_secs() + 1;
+    given.parse().ok().or_else(|| httpdate::parse_http_date(given).ok().map(until))
+}
+
+fn limited(wait: Duration) -> HostError {
+    let message =
+        format!("the host's rate limit was reached; requests resume in {} s", wait.as_secs());
+    HostError { wait: Some(wait), ..HostError::new(Code::HostLimited, message) }
 }
 
 async fn send_once(

@@ -58,6 +58,11 @@ impl Settings {
         Duration::from_secs(given.unwrap_or(SYNC_SECONDS).into())
     }
 
+    /// Returns how long after a listed push time further pushes may leave that time unchanged.
+    pub fn push_time_lag_ms(&self) -> i64 {
+        self.host.map_or(0, |host| host.push_time_lag_ms())
+    }
+
     /// Returns the host name, including any non-default port. It is the prefix of repository names
     /// and IDs.
     pub fn server(&self) -> &str {

@@ -53,6 +53,9 @@ pub fn connection(it: &ConnectionBody) {
     field("name", &it.name);
     field("from", origin(it));
     field("state", &state(it));
+    if it.state.num_failing > 0 {
+        field("failing", &failing(it));
+    }
     field("repositories", &it.num_repositories.to_string());
     field("listed", &listed(it));
     if it.state.complete_at_ms > 0 {
@@ -134,6 +137,10 @@ fn listed(it: &ConnectionBody) -> String {
 
 fn state(it: &ConnectionBody) -> String {
     match (it.state.failure.as_str(), count(&it.state.counts, "hold")) {
+        ("", 0) if it.state.num_failing > 0 => visible(&failing(it)).into_owned(),
+        ("", 0) if it.state.paused_until_ms > now_ms() => {
+            "waiting for the host's rate limit".to_owned()
+        }
         ("", 0) if it.settings.paused => "paused".to_owned(),
         ("", 0) if it.state.complete_at_ms == 0 => "waiting for the first sync".to_owned(),
         ("", 0) => "ok".to_owned(),
@@ -144,6 +151,11 @@ fn state(it: &ConnectionBody) -> String {
         ),
         (failure, _) => visible(failure).into_owned(),
     }
+}
+
+fn failing(it: &ConnectionBody) -> String {
+    let fetches = ax_common::plural(it.state.num_failing, "fetch");
+    format!("{fetches} failing: {}", it.state.fetch_failure)
 }
 
 fn summary(counts: &Counts, is_plan: bool) -> String {

@@ -5,7 +5,7 @@ mod lookup;
 pub use lookup::Identity;
 
 use crate::{
-    HostError, Settings,
+    HostError, Meter, Settings,
     hosts::{self, FirstPage, Hook, Host, Page, Repository, Scope},
     http::{Answer, Http, Request},
     rules::Source,
@@ -13,7 +13,10 @@ use crate::{
 };
 use ax_model::{Code, CodedError, ContentHash, PartialFacts, RepoName};
 use reqwest::{Certificate, Method, StatusCode, Url};
-use std::collections::{HashMap, HashSet};
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+};
 use tokio::{sync::Mutex, time::Instant};
 
 /// Maximum number of pages in one listing.
@@ -62,6 +65,8 @@ pub struct Listed {
     pub source: String,
     /// Repository metadata reported by the host.
     pub facts: PartialFacts,
+    /// Time of the last push or other activity in milliseconds since 1970, if the host reports it.
+    pub pushed_at_ms: Option<i64>,
     /// The rule that excludes the repository, if any.
     pub excluded_by: Option<String>,
 }
@@ -93,6 +98,14 @@ impl Client {
             pages: Mutex::default(),
             lookups_limited_until: Mutex::default(),
         })
+    }
+
+    /// Counts this client's requests in `meter`, and sends none while the meter is paused.
+    pub fn with_meter(mut self, meter: Arc<Meter>) -> Self {
+        if let Some(remote) = &mut self.remote {
+            remote.http.meter = Some(meter);
+        }
+        self
     }
 
     /// Returns the connection's settings.
@@ -342,6 +355,7 @@ impl Walk<'_> {
                 self.remote.host.clone_path(&settings.for_host(), &repo.path)
             ),
             facts,
+            pushed_at_ms: repo.pushed_at_ms,
             excluded_by: settings.rules.against(repo, is_whole).or(closed).or(unusable),
             name,
         });
@@ -370,6 +384,7 @@ fn list_urls(settings: &Settings) -> Vec<Listed> {
             name,
             source: url.clone(),
             facts: repo.facts,
+            pushed_at_ms: None,
             excluded_by,
         })
     };

@@ -58,6 +58,7 @@ impl Host for Azure {
                 num_bytes: repo["size"].as_u64().unwrap_or(0),
                 topics: Vec::new(),
                 is_disabled: repo["isDisabled"] == true,
+                pushed_at_ms: None,
             })
         })
     }

@@ -20,6 +20,11 @@ impl Host for Bitbucket {
         &["topics", "archived"]
     }
 
+    // A precaution, in case `updated_on` does not move with every push.
+    fn push_time_lag_ms(&self) -> i64 {
+        3_600_000
+    }
+
     fn api(&self, settings: &HostSettings<'_>) -> String {
         match settings.server {
             "bitbucket.org" => "https://api.bitbucket.org/2.0".to_owned(),
@@ -58,6 +63,7 @@ impl Host for Bitbucket {
                 path: text(&repo["full_name"])?,
                 facts: PartialFacts { fork, public, ..PartialFacts::default() },
                 num_bytes: repo["size"].as_u64().unwrap_or(0),
+                pushed_at_ms: super::parse_time_ms(&repo["updated_on"]),
                 ..Repository::default()
             })
         })?;

@@ -50,6 +50,7 @@ impl Host for Gitea {
             }
             read.is_disabled |= repo["has_code"] == false;
             read.facts.rank = stars(&repo["stars_count"]);
+            read.pushed_at_ms = super::parse_time_ms(&repo["updated_at"]);
             Some(read)
         })
     }

@@ -107,5 +107,6 @@ pub(super) fn repository(repo: &Value) -> Option<Repository> {
         num_bytes: repo["size"].as_u64().unwrap_or(0).saturating_mul(1024),
         topics: texts(&repo["topics"]),
         is_disabled: repo["disabled"] == true,
+        pushed_at_ms: super::parse_time_ms(&repo["pushed_at"]),
     })
 }

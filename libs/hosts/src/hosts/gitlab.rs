@@ -20,6 +20,11 @@ impl Host for GitLab {
         Some("https://gitlab.com")
     }
 
+    // GitLab updates `last_activity_at` at most once an hour.
+    fn push_time_lag_ms(&self) -> i64 {
+        3_600_000
+    }
+
     fn api(&self, settings: &HostSettings<'_>) -> String {
         format!("{}/api/v4", settings.base)
     }
@@ -81,6 +86,7 @@ impl Host for GitLab {
                 topics: texts(&project["topics"]),
                 is_disabled: project["repository_access_level"] == "disabled"
                     || project["marked_for_deletion_on"].is_string(),
+                pushed_at_ms: super::parse_time_ms(&project["last_activity_at"]),
             })
         })
     }

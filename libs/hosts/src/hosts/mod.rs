@@ -60,6 +60,11 @@ pub(crate) trait Host: Sync {
         &[]
     }
 
+    /// Returns how long after a listed push time further pushes may leave that time unchanged.
+    fn push_time_lag_ms(&self) -> i64 {
+        0
+    }
+
     /// Returns the base URL of the API.
     fn api(&self, settings: &HostSettings<'_>) -> String;
 
@@ -250,6 +255,13 @@ pub(crate) struct Repository {
     pub topics: Vec<String>,
     /// Whether the repository is disabled and cannot be fetched.
     pub is_disabled: bool,
+    /// Time of the last push or other activity, in milliseconds since 1970.
+    pub pushed_at_ms: Option<i64>,
+}
+
+/// Converts an RFC 3339 timestamp to milliseconds since 1970.
+fn parse_time_ms(value: &Value) -> Option<i64> {
+    Some(value.as_str()?.parse::<jiff::Timestamp>().ok()?.as_millisecond())
 }
 
 /// Reads an ID that may be either a JSON number or a string.

@@ -146,6 +146,6 @@ impl Connections {
     }
 }
 
-fn is_listed_as_public(registration: &Registration) -> bool {
+pub(super) fn is_listed_as_public(registration: &Registration) -> bool {
     registration.heard.is_some_and(|facts| facts.public == Some(true))
 }

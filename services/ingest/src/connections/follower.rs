@@ -1,7 +1,9 @@
 //! Syncs one connection. Lists the host's repositories on schedule, after a webhook, after a token
 //! change, and on request.
 
-use super::{Connections, LastFailure, TICK, lock_name, registrations::Pending};
+use super::{
+    Connections, LastFailure, TICK, lock_name, polling::PushTimes, registrations::Pending,
+};
 use crate::IngestHandle;
 use ax_cluster::{CONNECTION_TASK_MS, ClusterError, Lock};
 use ax_coordination::{Expect, LeaseKeeper};
@@ -16,6 +18,7 @@ use ax_proto::{
         Connection, ConnectionEvents, ConnectionSettings, ConnectionState, ConnectionTask,
     },
 };
+use futures::{StreamExt, stream};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -25,6 +28,10 @@ use tokio::time::{Instant, sleep};
 
 /// Maximum retry delay after a listing fails with a transient error.
 const RETRY_AFTER: Duration = Duration::from_secs(60);
+/// Interval between counts of the failing fetches.
+const REPORT_EVERY: Duration = Duration::from_secs(5);
+/// Number of fetches that are forwarded to other processes concurrently.
+const FORWARDS_AT_ONCE: usize = 16;
 
 pub(super) struct Follower {
     pub connections: Arc<Connections>,
@@ -42,6 +49,9 @@ pub(super) struct Follower {
     due: Instant,
     /// Earliest time for a webhook-triggered listing. Webhooks often arrive in bursts.
     rested: Instant,
+    ingest: IngestHandle,
+    push_times: PushTimes,
+    reported_at: Instant,
 }
 
 /// A plan, and the error if the listing was incomplete.
@@ -66,6 +76,9 @@ pub(super) async fn run(
         num_events: 0,
         due: Instant::now() + TICK, // let the user's request run the first listing
         rested: Instant::now(),
+        ingest: ingest.clone(),
+        push_times: PushTimes::default(),
+        reported_at: Instant::now(),
     };
     let following = async {
         let mut failure = LastFailure::default();
@@ -103,24 +116,81 @@ impl Follower {
             .is_none()
         {
             self.declare(false).await?;
+            if let Some(stored) = cluster.get::<ConnectionState>(&self.name).await? {
+                self.adopt(stored.value);
+            }
             sleep(TICK).await;
         }
         // Another process may have run a listing in the meantime.
         self.missed.clear();
         self.pending.clear();
         match cluster.get::<ConnectionState>(&self.name).await? {
-            Some(stored) => self.state = stored.value,
+            Some(stored) => self.adopt(stored.value),
             None => self.save().await?,
         }
         let changed_at_ms = cluster.get::<Connection>(&self.name).await?.map(|it| it.value.number);
         if changed_at_ms > Some(self.state.tried_at_ms.cast_unsigned()) {
-            self.state.limited_until_ms = 0; // the rate limit may have been for another token
+            self.forget_limits();
         }
+        self.push_times = PushTimes::since(self.state.complete_at_ms);
         let _held = HeldGauge(self.name.clone());
         tokio::select! {
             () = lease.lost() => Ok(()),
             () = self.work() => Ok(()),
         }
+    }
+
+    /// Takes over the stored state, including any pause that another process has started or ended.
+    fn adopt(&mut self, state: ConnectionState) {
+        let (settings, pacing) = (self.client.settings(), &self.connections.pacing);
+        if state.paused_until_ms == 0 && self.state.paused_until_ms > now_ms() {
+            pacing.resume(settings.base());
+        } else if let Some(meter) = pacing.meter(settings.base()) {
+            meter.pause_until(state.paused_until_ms);
+        }
+        self.connections.cover(&self.name, settings, &state);
+        self.state = state;
+    }
+
+    /// Ends the wait for a rate limit, which may have been for another token.
+    fn forget_limits(&mut self) {
+        self.state.limited_until_ms = 0;
+        self.connections.pacing.resume(self.client.settings().base());
+    }
+
+    /// Saves the number of failing fetches and the host's pause, if they have changed.
+    async fn report_fetches(&mut self) -> Result<(), CodedError> {
+        if self.reported_at.elapsed() < REPORT_EVERY {
+            return Ok(());
+        }
+        self.reported_at = Instant::now();
+        let failures = self.ingest.failures(&self.name);
+        let meter = self.connections.pacing.meter(self.client.settings().base());
+        let state = ConnectionState {
+            num_failing: failures.len() as u32,
+            fetch_failure: failures.first().cloned().unwrap_or_default(),
+            paused_until_ms: meter.map_or(0, |meter| meter.paused_until_ms()),
+            name: self.name.clone(),
+            ..self.state.clone()
+        };
+        if state != self.state {
+            self.connections.cluster().put(&state, Expect::Any, None).await?;
+            self.state = state;
+        }
+        Ok(())
+    }
+
+    /// Fetches the connection's registered repositories that the listing shows as changed.
+    async fn fetch_pushed(&mut self, listing: &Listing, known: &BTreeMap<String, Registration>) {
+        let lag_ms = self.client.settings().push_time_lag_ms();
+        let mut fetches = Vec::new();
+        for name in self.push_times.changed(listing, lag_ms, now_ms()) {
+            let own = known.get(&name).filter(|it| it.connection == self.name && !it.removed);
+            if let Some(registration) = own {
+                fetches.push(self.ingest.fetch_changed(registration));
+            }
+        }
+        stream::iter(fetches).buffer_unordered(FORWARDS_AT_ONCE).collect::<Vec<()>>().await;
     }
 
     async fn work(&mut self) {
@@ -155,7 +225,8 @@ impl Follower {
         self.declare(true).await?;
         let secret = self.client.secret_hash().await;
         if std::mem::replace(&mut self.secret, secret) != secret {
-            (self.due, self.state.limited_until_ms) = (Instant::now(), 0);
+            self.due = Instant::now();
+            self.forget_limits();
         }
         let abandoned = self.connections.abandoned.lock().clone();
         if !abandoned.is_subset(&self.abandoned) {
@@ -174,7 +245,8 @@ impl Follower {
         {
             self.sync(false).await?;
         }
-        self.finish_pending().await
+        self.finish_pending().await?;
+        self.report_fetches().await
     }
 
     /// Completes the pending steps that are due. On failure, the next listing rediscovers the rest.
@@ -229,6 +301,7 @@ impl Follower {
         let earlier = std::mem::take(&mut self.pending);
         self.pending = self.connections.apply(&steps, &known).await?;
         self.pending.iter_mut().for_each(|step| step.continue_from(&earlier));
+        self.fetch_pushed(&listing, &known).await;
         let failure = listing.failure.map(|it| it.fault);
         if failure
             .as_ref()
@@ -322,6 +395,8 @@ impl Follower {
         set_held(&self.name, held);
         self.state.failure.clear();
         (self.state.complete_at_ms, self.state.counts) = (now_ms(), counts(steps));
+        self.state.has_push_times = listing.repositories.iter().any(|it| it.pushed_at_ms.is_some());
+        self.connections.cover(&self.name, self.client.settings(), &self.state);
     }
 
     async fn save(&mut self) -> Result<(), CodedError> {

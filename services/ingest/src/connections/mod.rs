@@ -16,11 +16,15 @@ mod account;
 mod confirm;
 mod events;
 mod follower;
+mod polling;
 mod registrations;
 mod supervisor;
 mod tasks;
 
-use crate::{IngestHandle, service::connected::CodeHosts};
+use crate::{
+    IngestHandle,
+    service::{connected::CodeHosts, pacing::Pacing},
+};
 use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, replication::Replicator};
 use ax_hosts::{Client, Settings};
@@ -66,12 +70,19 @@ pub struct Connections {
     /// Declared connections that no process follows. Other connections may adopt their
     /// repositories.
     abandoned: Mutex<BTreeSet<String>>,
+    coverage: Mutex<BTreeMap<String, polling::Coverage>>,
+    pacing: Arc<Pacing>,
 }
 
 #[async_trait::async_trait]
 impl CodeHosts for Connections {
     fn account(self: Arc<Self>, registration: Registration) -> Arc<dyn HostAccount> {
         Arc::new(account::ConnectionAccount::new(self, registration))
+    }
+
+    fn is_quiet(&self, registration: &Registration, has_webhook: bool) -> bool {
+        let coverage = self.coverage.lock().get(&registration.connection).copied();
+        coverage.is_some_and(|coverage| coverage.is_quiet(registration, has_webhook))
     }
 
     async fn apply_event(
@@ -98,6 +109,8 @@ impl Connections {
             config,
             clients: Mutex::default(),
             abandoned: Mutex::default(),
+            coverage: Mutex::default(),
+            pacing: ingest.pacing().clone(),
         });
         for (name, settings) in &connections.config.declared {
             connections.open(name, settings)?;
@@ -134,8 +147,11 @@ impl Connections {
             self.config.ca_file.as_deref().map(ax_ingest_git::source::read_authorities).transpose();
         let authorities = authorities
             .map_err(|error| CodedError::new(Code::ConfigUnreadable, error.to_string()))?;
-        let client =
+        let mut client =
             Client::new(Settings::new(settings.clone())?, authorities.unwrap_or_default())?;
+        if let Some(meter) = self.pacing.meter(client.settings().base()) {
+            client = client.with_meter(meter);
+        }
         self.clients.lock().insert(name.to_owned(), Arc::new(client));
         Ok(())
     }

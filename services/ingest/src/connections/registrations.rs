@@ -260,8 +260,8 @@ mod tests {
             lease_ttl: Duration::from_secs(600),
         };
         let records = Replicator::new(Cluster::new(Arc::new(coordination.unwrap())), store);
-        let (clients, abandoned) = Default::default();
-        Connections { records, config, clients, abandoned }
+        let (clients, abandoned, coverage, pacing) = Default::default();
+        Connections { records, config, clients, abandoned, coverage, pacing }
     }
 
     #[tokio::test]

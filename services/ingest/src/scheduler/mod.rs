@@ -15,8 +15,17 @@
 //! - G6 Where the OS reports file changes, a change triggers a check. The OS may miss changes, and
 //!   other processes may write the checkpoint, so each repository also gets a full check every
 //!   minute. With more than 1,000 repositories, the interval grows to at most ten minutes.
+//! - G7 Each code host has one request budget for its connections' listings and fetches. Only polls
+//!   and retries wait for the budget. While a host is paused, none of its steps start.
+//! - G8 Quiet repositories, whose pushes are reported by webhooks or listings, take turns. Their
+//!   polls cost a host the same number of requests, however many of them there are.
+
+mod hosts;
+
+pub use hosts::Pace;
 
 use ax_common::Backoff;
+use hosts::{Hosts, Usage};
 use std::{
     collections::{BTreeSet, HashMap},
     time::Duration,
@@ -92,6 +101,7 @@ pub struct Scheduler {
     repos: HashMap<String, Entry>,
     /// Indexed by [`Entry::queue`].
     queues: [Queue; 4],
+    hosts: Hosts,
 }
 
 #[derive(Debug)]
@@ -115,6 +125,7 @@ struct Entry {
     took: Duration,
     /// This repository's share of the total cost of checks.
     weight: f64,
+    usage: Usage,
 }
 
 /// The repositories in one lane.
@@ -144,7 +155,7 @@ impl Scheduler {
             weight: 0.0,
         };
         let queues = [lanes.local, lanes.remote, lanes.local, lanes.remote].map(queue);
-        Self { backoff, repos: HashMap::new(), queues }
+        Self { backoff, repos: HashMap::new(), queues, hosts: Hosts::default() }
     }
 
     /// Adds a repository, which is due immediately, or updates the interval of an existing one.
@@ -163,6 +174,7 @@ impl Scheduler {
             changed_at: now,
             took: Duration::MAX,
             weight: 0.0,
+            usage: Usage::default(),
         });
         if entry.failures == 0 && every < entry.every {
             entry.due = entry.due.min(now + every);
@@ -197,6 +209,7 @@ impl Scheduler {
         let Some(mut entry) = self.remove(name) else { return };
         entry.due = entry.due.min(now);
         entry.kicked |= entry.running;
+        entry.usage.is_poll = false;
         self.insert(name, entry);
     }
 
@@ -227,10 +240,17 @@ impl Scheduler {
         let mut taken = Vec::new();
         for queue in &mut self.queues {
             while queue.running < queue.limit
-                && let Some(first) = queue.pop_due(now)
+                && let Some((due, name)) = queue.pop_due(now)
             {
+                if let Some(entry) = self.repos.get_mut(&name)
+                    && let Some(later) = self.hosts.defer(&mut entry.usage, now)
+                {
+                    entry.due = later;
+                    queue.waiting(entry.is_urgent).insert((later, name));
+                    continue;
+                }
                 queue.running += 1;
-                taken.push(first);
+                taken.push((due, name));
             }
         }
         taken.sort();
@@ -270,12 +290,15 @@ impl Scheduler {
         let kicked = std::mem::take(&mut entry.kicked) && ended != Ended::Failed;
         let has_changed = std::mem::take(&mut entry.has_changed);
         entry.is_urgent = kicked || has_changed;
+        let next_poll = self.hosts.finished(&mut entry.usage, ended, now, entry.not_before);
+        entry.usage.is_poll &= !kicked;
         entry.due = match ended {
             _ if kicked => now,
             Ended::Succeeded(check) if check.is_watched && !has_changed => {
                 now + rest.max(scattered(thorough, chance))
             }
-            _ => entry.not_before,
+            _ if has_changed => entry.not_before,
+            _ => next_poll,
         };
         self.insert(name, entry);
     }
@@ -366,5 +389,7 @@ fn scattered(wait: Duration, chance: f64) -> Duration {
     wait.mul_f64(0.5 + chance.clamp(0.0, 1.0) / 2.0)
 }
 
+#[cfg(test)]
+mod host_tests;
 #[cfg(test)]
 mod tests;

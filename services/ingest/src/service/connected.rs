@@ -13,6 +13,9 @@ pub(crate) trait CodeHosts: Send + Sync {
     /// Returns the account with which to fetch a repository that a connection registered.
     fn account(self: Arc<Self>, registration: Registration) -> Arc<dyn HostAccount>;
 
+    /// Checks whether a repository needs few polls, because its pushes are reported.
+    fn is_quiet(&self, registration: &Registration, has_webhook: bool) -> bool;
+
     /// Applies a webhook event.
     async fn apply_event(
         &self,
@@ -43,6 +46,13 @@ impl IngestHandle {
             .filter(|it| !it.removed && is_wanted(it))
             .cloned()
             .collect()
+    }
+
+    /// Returns the errors of the connection's failing repositories, whichever process holds them.
+    pub(crate) fn failures(&self, connection: &str) -> Vec<String> {
+        let names = self.matching_names(|it| it.connection == connection && !it.removed);
+        let shown = names.iter().filter_map(|name| self.records.shown(name));
+        shown.map(|progress| progress.failure).filter(|failure| !failure.is_empty()).collect()
     }
 
     /// Triggers an immediate check of the connection's repositories whose last step failed.

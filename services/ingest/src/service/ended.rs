@@ -55,6 +55,10 @@ impl IngestService {
         let check = Check { took: took_check, found_changes, is_watched };
         let ended =
             if result.is_ok() || superseded { Ended::Succeeded(check) } else { Ended::Failed };
+        if let Err(error) = &result {
+            self.shared.pacing.note_failure(&worker.registration().source, error);
+        }
+        self.update_pace(&name, self.begun.elapsed());
         self.scheduler.finished(&name, ended, self.begun.elapsed(), chance());
         metrics::histogram!("ax_ingest_step_seconds").record(took.as_secs_f64());
         let removed = matches!(&result, Ok(report) if report.outcome == Outcome::Removed);

@@ -7,6 +7,7 @@ mod handle;
 mod log_outcome;
 mod losses;
 mod orphans;
+pub(crate) mod pacing;
 mod progress_report;
 mod recent_pushes;
 mod step;
@@ -94,6 +95,8 @@ struct Shared {
     progress: watch::Sender<BTreeMap<String, IngestProgress>>,
     /// Paths of the local repositories that wait for their first check since the process started.
     unchecked: Mutex<BTreeMap<String, PathBuf>>,
+    pacing: Arc<pacing::Pacing>,
+    is_remote_poll_fixed: bool,
 }
 
 /// A request to check a repository immediately.
@@ -127,7 +130,8 @@ impl IngestService {
     /// Creates the service and its handle. Must be called within a Tokio runtime.
     pub fn new(deps: Deps, config: IngestConfig) -> (Self, IngestHandle) {
         let (kicks_tx, kicks) = mpsc::channel(256);
-        let shared = Arc::new(Shared::default());
+        let is_remote_poll_fixed = config.is_remote_poll_fixed;
+        let shared = Arc::new(Shared { is_remote_poll_fixed, ..Shared::default() });
         let backoff = ax_common::Backoff::new(config.retry_first, config.retry_max);
         let capacity = Arc::new(Capacity::new(&config, deps.records.published_offsets()));
         let records = deps.records.clone();
@@ -170,6 +174,7 @@ impl IngestService {
         let watching = tokio::spawn(losses::watch(self.deps.clone(), lost_tx));
         let mut orphans = tokio::time::interval(ORPHANS_EVERY);
         orphans.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let pacing = self.shared.pacing.clone();
         let mut next_refresh = Instant::now();
         loop {
             self.start_due();
@@ -192,11 +197,13 @@ impl IngestService {
                     self.find_orphans().await;
                     self.refresh().await;
                     self.drop_unregistered(); // a cancelled step may have left progress or a watch
+                    self.update_paces();
                     let now = self.begun.elapsed();
                     let names = not_shown(&self.deps, &self.shared);
                     names.iter().for_each(|name| self.scheduler.recheck_soon(name, now));
                 }
                 Some(kick) = self.kicks.recv() => self.kicked(kick),
+                () = pacing.wake.notified() => {}
                 names = changed(&watcher) => {
                     let now = self.begun.elapsed();
                     names.iter().for_each(|name| self.scheduler.changed(name, now));
@@ -232,6 +239,9 @@ impl IngestService {
         let Some(slot) = self.slots.get_mut(&name) else { return };
         if let Some(cause) = cause {
             slot.causes.note(&cause);
+        }
+        if discard.is_some() {
+            self.scheduler.ignore_pause(&name); // a purge must not wait for the host
         }
         slot.discard = discard.or(slot.discard.take());
     }
@@ -275,6 +285,7 @@ impl IngestService {
             let (lane, every) = self.lane_and_interval(registration);
             self.scheduler.set(name, lane, every, now);
             self.update_slot(registration, now);
+            self.set_host(registration, now);
         }
         if let Some(kicks) = self.startup_kicks.take() {
             self.look_for_recent_pushes(&changed, kicks);
@@ -394,6 +405,7 @@ impl IngestService {
 
     fn start_due(&mut self) {
         let now = self.begun.elapsed();
+        self.follow_hosts(now);
         for name in self.scheduler.take_due(now) {
             self.shared.unchecked.lock().remove(&name);
             if !self.start(&name) {

@@ -104,6 +104,7 @@ async fn receive(
     let Some(repository) = payload::repository(host, &body)? else { return Ok(Vec::new()) };
     let mut kicked = webhooks.ingest.matching_names(|registration| repository.is(registration));
     for name in &kicked {
+        webhooks.ingest.pacing().note_webhook(name);
         webhooks.ingest.save_host_facts(name, &repository.report).await;
         webhooks.ingest.forward(name, propagation::current()).await;
     }

@@ -64,6 +64,8 @@ pub enum Received {
     /// Nothing was fetched, because the code host did not confirm the registration. Contains the
     /// reason.
     Held(String),
+    /// Nothing was fetched, because the server limits requests. Contains its `Retry-After` value.
+    Limited(Option<String>),
 }
 
 /// A failed fetch.
@@ -159,8 +161,10 @@ fn receive_from(
                 guard.iter().for_each(FetchGuard::note_challenge);
                 let own = account.as_ref().map(|account| (&url, account));
                 let file = access.credentials_file.as_deref();
+                // After a redirect, the credentials are another server's, and must not be reused.
+                let is_reusable = credentials::is_for_server(&action, &real);
                 let answer = credentials::answer(action, own, file, &mut helpers)?;
-                if let Some(answer) = &answer {
+                if is_reusable && let Some(answer) = &answer {
                     *used.lock() = Some(answer.identity.clone());
                 }
                 Ok(answer)
@@ -168,6 +172,14 @@ fn receive_from(
             fetch(repo, connection, (wanted, guard.as_ref()), stop).or_else(|error| {
                 if let Some(Err(reason)) = guard.as_ref().map(FetchGuard::check_failed) {
                     return Ok(Received::Held(reason));
+                }
+                let is_limited = https::has_status(&error, 429);
+                if is_limited || https::has_status(&error, 503) {
+                    let retry_after = https::retry_after(&real, &options, used.lock().take());
+                    if is_limited || retry_after.is_some() {
+                        return Ok(Received::Limited(retry_after));
+                    }
+                    return Err(Failure::from(error));
                 }
                 let has_headers = !options.extra_headers.is_empty();
                 let moved_to =

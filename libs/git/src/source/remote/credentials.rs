@@ -60,6 +60,13 @@ pub fn answer(
     }
 }
 
+/// Checks whether `action` requests credentials for the server of `url`.
+pub fn is_for_server(action: &Action, url: &gix::Url) -> bool {
+    let Action::Get(context) = action else { return false };
+    let asked = context.url.as_ref().and_then(|asked| gix::url::parse(asked.as_bstr()).ok());
+    asked.is_some_and(|asked| is_same_server(&asked, url))
+}
+
 /// Looks up a URL in a file of `https://user:password@host[/path]` lines. The line with the longest
 /// matching path prefix wins. If `user` is set, only that user's lines are considered.
 fn look_up(file: &Path, asked: &gix::Url, user: Option<&str>) -> io::Result<Option<Account>> {

@@ -8,8 +8,8 @@ use gix::{
 };
 use reqwest::{
     Certificate, NoProxy, Proxy,
-    blocking::ClientBuilder,
-    header::{HeaderMap, HeaderName, HeaderValue, LOCATION},
+    blocking::{ClientBuilder, Response},
+    header::{HeaderMap, HeaderName, HeaderValue, LOCATION, RETRY_AFTER},
     redirect::Policy,
 };
 use std::{
@@ -74,6 +74,34 @@ pub fn moved(
     options: &http::Options,
     account: Option<Account>,
 ) -> Option<gix::Url> {
+    let answer = probe(url, options, account).filter(|answer| answer.status().is_redirection())?;
+    let location = answer.headers().get(LOCATION)?.to_str().ok()?;
+    let there = answer.url().join(location).ok()?;
+    let moved = gix::url::parse(there.as_str().strip_suffix(FIRST_REQUEST)?).ok()?;
+    let is_safe = moved.scheme == url.scheme || moved.scheme == gix::url::Scheme::Https;
+    is_safe.then_some(moved)
+}
+
+/// Checks whether a fetch failed with this HTTP status, which gix reports in its message.
+pub fn has_status(error: &gix::Error, status: u16) -> bool {
+    let message = format!("Received HTTP status {status}");
+    error.iter_errors().any(|part| part.to_string().contains(&message))
+}
+
+/// Returns the server's `Retry-After` value. This takes another request, because gix discards the
+/// headers of a failed response.
+pub fn retry_after(
+    url: &gix::Url,
+    options: &http::Options,
+    account: Option<Account>,
+) -> Option<String> {
+    let answer = probe(url, options, account)?;
+    let value = answer.headers().get(RETRY_AFTER)?.to_str().ok()?;
+    Some(value.to_owned())
+}
+
+/// Repeats the first request of a fetch, without following redirects.
+fn probe(url: &gix::Url, options: &http::Options, account: Option<Account>) -> Option<Response> {
     let mut backend = options.backend.as_ref()?.lock().ok()?;
     let backend = backend.downcast_mut::<http::reqwest::Options>()?;
     let builder = backend.configure_client.as_mut()?(ClientBuilder::new()).ok()?;
@@ -85,12 +113,7 @@ pub fn moved(
     if let Some(Account { username, password, .. }) = account {
         request = request.basic_auth(username, Some(password));
     }
-    let answer = request.send().ok().filter(|answer| answer.status().is_redirection())?;
-    let location = answer.headers().get(LOCATION)?.to_str().ok()?;
-    let there = answer.url().join(location).ok()?;
-    let moved = gix::url::parse(there.as_str().strip_suffix(FIRST_REQUEST)?).ok()?;
-    let is_safe = moved.scheme == url.scheme || moved.scheme == gix::url::Scheme::Https;
-    is_safe.then_some(moved)
+    request.send().ok()
 }
 
 /// Parses an `http.extraHeader` value.

@@ -122,6 +122,9 @@ impl Mirror {
     ) -> Result<Received, SourceError> {
         match connect::receive(repo, &self.url, access, wanted, stop) {
             Ok(Received::Held(reason)) => Err(SourceError::Unconfirmed(reason)),
+            Ok(Received::Limited(retry_after)) => {
+                Err(SourceError::Limited { url: self.shown.clone(), retry_after })
+            }
             received => received.map_err(|failure| self.failed(failure)),
         }
     }

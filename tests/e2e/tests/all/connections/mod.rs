@@ -7,6 +7,7 @@ mod double;
 mod hosts;
 mod leaks;
 mod lifecycle;
+mod polling;
 
 use anyhow::ensure;
 use ax_e2e::{Api, standalone::Standalone};

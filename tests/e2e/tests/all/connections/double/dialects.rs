@@ -158,7 +158,18 @@ impl State {
     fn item(
         &self,
         id: usize,
-        Repo { path, private, archived, fork, kib, topics, has_hidden_parent, has_no_code, .. }: &Repo,
+        Repo {
+            path,
+            private,
+            archived,
+            fork,
+            kib,
+            topics,
+            has_hidden_parent,
+            has_no_code,
+            pushed_at,
+            ..
+        }: &Repo,
     ) -> Value {
         let ((owner, name), parent) = (path.split_once('/').unwrap(), fork.then(|| json!({})));
         let visibility = if *private { "private" } else { "public" };
@@ -189,7 +200,8 @@ impl State {
             }
             _ => {
                 json!({"id": id, "full_name": path, "private": private, "archived": archived, "fork": fork,
-                "size": kib, "topics": topics, "clone_url": "elsewhere", "has_code": !*has_no_code})
+                "size": kib, "topics": topics, "clone_url": "elsewhere", "has_code": !*has_no_code,
+                "pushed_at": pushed_at})
             }
         }
     }

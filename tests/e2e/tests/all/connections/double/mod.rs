@@ -59,6 +59,8 @@ pub struct Repo {
     pub has_no_code: bool,
     pub kib: u64,
     pub topics: Vec<&'static str>,
+    /// The push time in listings, in RFC 3339 format.
+    pub pushed_at: Option<&'static str>,
     /// Its git repository. By default, all repositories share one.
     pub git: Option<PathBuf>,
 }
@@ -78,6 +80,8 @@ pub struct State {
     pub refuses_strangers: bool,
     /// Every fetch fails.
     pub refuses_git: bool,
+    /// Every request of git gets 429, with this `Retry-After`.
+    pub limits_git: Option<&'static str>,
     /// Public repositories can be fetched without the token.
     pub allows_anonymous_git: bool,
     /// How often git has been sent the branches of a repository.
@@ -210,7 +214,9 @@ impl State {
         }
         self.credentials.push(given.to_owned());
         if without_git_suffix(path).is_some() {
-            return if self.refuses_git {
+            return if let Some(wait) = self.limits_git {
+                Some(reply(429, &[("retry-after", wait)], ""))
+            } else if self.refuses_git {
                 Some(reply(503, &[], ""))
             } else {
                 self.refuse_git(url, given)
