@@ -1,5 +1,6 @@
 //! Identifies the sender of a request. In order of precedence, the credentials are: a bearer token
-//! (the admin token or an API key), proxy headers, and a session cookie.
+//! (the admin token or an API key), proxy headers, a session cookie, and, only for `/mcp`, an access
+//! token from the identity provider.
 
 use crate::{Caller, Credential, Gate, bearer_token};
 use ax_access::{KEY_PREFIX, Key, Rights, Scope};
@@ -24,7 +25,17 @@ impl Gate {
         headers: &HeaderMap,
         peer: Option<IpAddr>,
     ) -> Result<Caller, CodedError> {
-        let caller = self.identify(headers, peer).await;
+        self.authenticate_for(false, headers, peer).await
+    }
+
+    /// Like `authenticate`, but also accepts the provider's access tokens if `is_mcp` is true.
+    pub async fn authenticate_for(
+        self: &Arc<Self>,
+        is_mcp: bool,
+        headers: &HeaderMap,
+        peer: Option<IpAddr>,
+    ) -> Result<Caller, CodedError> {
+        let caller = self.identify(is_mcp, headers, peer).await;
         if !self.is_required() {
             let caller = caller.unwrap_or_else(|fault| anybody(Some(fault)));
             return Ok(Caller { visibility: Visibility::everything(), ..caller });
@@ -56,6 +67,7 @@ impl Gate {
 
     async fn identify(
         self: &Arc<Self>,
+        is_mcp: bool,
         headers: &HeaderMap,
         peer: Option<IpAddr>,
     ) -> Result<Caller, CodedError> {
@@ -84,6 +96,11 @@ impl Gate {
             Some(key) => self.authenticate_session(&key, true).await,
             None if !self.is_required() => Err(crate::AdminToken::refusal(headers)),
             None => {
+                let accepts_access_token = is_mcp && self.has_provider();
+                if let Some(token) = bearer_token(headers).filter(|_| accepts_access_token) {
+                    // Boxed, so that the future of every other request stays small.
+                    return Box::pin(self.authenticate_access_token(token)).await;
+                }
                 let why = if bearer_token(headers).is_some() {
                     "the bearer token is neither an API key nor the admin token"
                 } else {
@@ -235,7 +252,12 @@ impl Gate {
     }
 }
 
-fn caller(name: &str, credential: Credential, person: Option<Person>, rights: Rights) -> Caller {
+pub(super) fn caller(
+    name: &str,
+    credential: Credential,
+    person: Option<Person>,
+    rights: Rights,
+) -> Caller {
     Caller { name: name.to_owned(), credential, person, rights, visibility: Visibility::nothing() }
 }
 

@@ -38,6 +38,8 @@ pub enum Credential {
     Cookie(String),
     /// Headers set by an authenticating proxy.
     Proxy,
+    /// An access token from the identity provider, identified by its OAuth client.
+    AccessToken(String),
 }
 
 impl Credential {
@@ -51,6 +53,7 @@ impl Credential {
             Self::Login(id) => ("login", id),
             Self::Cookie(id) => ("session", id),
             Self::Proxy => ("proxy", ""),
+            Self::AccessToken(client) => ("access token", client),
         }
     }
 

@@ -1,5 +1,5 @@
-//! Authentication for query nodes: OpenID Connect and proxy sign-in, sessions, API keys, linked
-//! code host accounts, rate limits and the audit log.
+//! Authentication for query nodes: OpenID Connect and proxy sign-in, sessions, API keys, access
+//! tokens for MCP, linked code host accounts, rate limits and the audit log.
 //!
 //! The entry point is `Gate`, which turns the credentials of a request into a `Caller` with a scope
 //! and a set of readable repositories.
@@ -24,7 +24,9 @@ mod claims;
 mod config_error;
 mod cookies;
 mod jwt;
+mod key_cache;
 mod keys;
+mod mcp;
 mod oauth;
 mod oidc;
 mod people;

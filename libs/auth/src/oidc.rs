@@ -5,6 +5,7 @@ use crate::{
     admission::Admission,
     claims::{groups, has_email_verification, merge_user_info, text, verified_email},
     jwt::{verify_id_token, verify_user_info},
+    key_cache::{KeyCache, KeySet},
     oauth::{Client, Secret, failed, fetch, fetch_json, parse_endpoint, refusal},
     people::person,
 };
@@ -28,7 +29,9 @@ const DESCRIPTION_FOR: Duration = Duration::from_secs(300);
 
 pub(super) struct Provider {
     section: OidcSection,
-    admission: Admission,
+    pub admission: Admission,
+    /// The signing keys for access tokens.
+    pub key_cache: Arc<KeyCache>,
     client: Client,
     description: Mutex<Option<(Instant, Arc<Value>)>>,
 }
@@ -96,7 +99,7 @@ impl Gate {
         Ok((url, self.set_flow_cookie(flow)))
     }
 
-    fn provider(&self) -> Result<&Provider, CodedError> {
+    pub(super) fn provider(&self) -> Result<&Provider, CodedError> {
         self.provider.as_ref().ok_or_else(|| {
             CodedError::new(Code::NotFound, "`[oidc]` is not configured on this server")
         })
@@ -128,6 +131,7 @@ impl Provider {
         Ok(Some(Self {
             section: section.clone(),
             admission,
+            key_cache: Arc::default(),
             client,
             description: Mutex::default(),
         }))
@@ -149,6 +153,15 @@ impl Provider {
                 .hint("set `oidc.issuer` to the issuer that the provider reports"));
         }
         Ok(self.description.lock().insert((Instant::now(), Arc::new(description))).1.clone())
+    }
+
+    /// Fetches the current signing keys.
+    pub async fn fetch_keys(&self) -> Result<KeySet, CodedError> {
+        let description = self.description().await?;
+        let url = parse_endpoint(text(&description, "jwks_uri"))?;
+        let keys = fetch_json(self.client.http.get(url)).await?;
+        let issuer = text(&description, "issuer").to_owned();
+        Ok(KeySet { issuer, keys, fetched_at: Instant::now() })
     }
 
     fn scope(&self, description: &Value, flow: &Flow) -> String {

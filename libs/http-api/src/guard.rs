@@ -10,7 +10,7 @@ use axum::{
     middleware::Next,
     response::{IntoResponse, Response},
 };
-use http::{Extensions, HeaderMap, request::Parts};
+use http::{Extensions, HeaderMap, header::WWW_AUTHENTICATE, request::Parts};
 use std::{
     net::{IpAddr, SocketAddr},
     ops::Deref,
@@ -130,10 +130,11 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
     if let Err(fault) = gate.check_host(request.headers()) {
         return HttpError(fault).into_response();
     }
-    let is_change = !is_reading(&request);
+    let (is_change, is_mcp) = (!is_reading(&request), path == "/mcp");
+    let has_token = bearer_token(request.headers()).is_some();
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|it| it.ip());
     let (caller, mut headers) =
-        (gate.authenticate(request.headers(), peer).await, HeaderMap::new());
+        (gate.authenticate_for(is_mcp, request.headers(), peer).await, HeaderMap::new());
     let entry = audit_entry(&request, caller.as_ref().ok(), peer);
     let caller =
         caller.and_then(|it| gate.rates.check(it.bucket(), &mut headers).map(|()| Arc::new(it)));
@@ -146,7 +147,7 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
         caller.as_ref().is_ok_and(|it| !matches!(it.credential, Credential::None(Some(_))));
     // `ax login` polls `/api/v1/me` every second until its key is active. Do not audit those polls.
     let has_tried = caller.is_ok()
-        || bearer_token(request.headers()).is_some() && request.uri().path() != "/api/v1/me"
+        || has_token && request.uri().path() != "/api/v1/me"
         || caller.as_ref().is_err_and(|it| it.field != "authorization");
     if is_change && is_known {
         gate.audit.write(AuditEntry { outcome: "begun", ..entry.clone() }).await;
@@ -158,6 +159,9 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
         response.headers_mut().extend(headers);
         let (audited, status) =
             (response.extensions_mut().remove::<Audited>(), response.status().as_u16());
+        if is_mcp && status == 401 {
+            response.headers_mut().insert(WWW_AUTHENTICATE, gate.mcp_challenge(has_token));
+        }
         let is_refused = matches!(status, 401 | 403);
         if is_change || audited.is_some() || is_refused && has_tried {
             if is_known && is_change

@@ -5,6 +5,7 @@
 //! defines its arguments.
 
 mod answer;
+mod discovery;
 mod find_symbol;
 mod list_files;
 mod list_repos;
@@ -77,7 +78,7 @@ pub trait Tools: Send + Sync + 'static {
 #[derive(Clone)]
 pub struct Server(pub Arc<dyn Tools>);
 
-/// Builds the `/mcp` route.
+/// Builds the `/mcp` route, and the routes through which clients discover how to authenticate.
 ///
 /// Any `Host` is accepted, because a node does not know the hostnames of its load balancers.
 /// Cross-site requests and DNS rebinding are blocked by checking `Origin` against `origins`
@@ -94,7 +95,8 @@ pub fn routes(state: HttpState, origins: &[String]) -> Router<HttpState> {
         (Server(Arc::new(state.clone())), Arc::new(NeverSessionManager::default()));
     let service = StreamableHttpService::new(move || Ok(server.clone()), sessions, config);
     let methods = MethodFilter::GET.or(MethodFilter::POST).or(MethodFilter::DELETE);
-    Router::new().route("/mcp", require_scope(on_service(methods, service), &state, Scope::Search))
+    discovery::routes(&state)
+        .route("/mcp", require_scope(on_service(methods, service), &state, Scope::Search))
 }
 
 impl ServerHandler for Server {
