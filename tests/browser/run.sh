@@ -13,7 +13,10 @@ tests/servers/install.sh browser
 npm=(npm --prefix tests/browser --silent --no-audit --no-fund)
 [ tests/browser/node_modules -nt tests/browser/package-lock.json ] || "${npm[@]}" ci
 case ${1:-test} in
-  test) node --test --test-reporter=spec --test-concurrency=1 "${@:2}" tests/browser/*.test.js ;;
+  test)
+    tests/servers/install.sh haproxy
+    node --test --test-reporter=spec --test-concurrency=1 "${@:2}" tests/browser/*.test.js
+    ;;
   lint) tsc -p tests/browser && oxlint --deny-warnings libs/web/assets tests/browser/*.js tools/docs/theme ;;
   site) node tests/browser/site.js "${@:2}" ;;
   pictures) node tests/browser/pictures.js ;;

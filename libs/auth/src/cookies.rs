@@ -70,7 +70,9 @@ impl Gate {
         let is_one_of = |name, known: &[&str]| {
             headers.get(name).is_none_or(|it| known.iter().any(|known| it == known))
         };
-        let is_own = is_one_of("origin", &["null", &self.address("")])
+        let origin = self.url.as_ref().map(|url| url.origin().ascii_serialization());
+        let origin = origin.unwrap_or_default();
+        let is_own = is_one_of("origin", &["null", origin.as_str()])
             && is_one_of("sec-fetch-site", &["same-origin"]);
         let has_token = blake3::Hash::from_hex(token).is_ok_and(|it| it == self.form_token(caller));
         match is_own && has_token && caller.credential.is_browser_credential() {
@@ -84,9 +86,15 @@ impl Gate {
     }
 
     /// Returns the full name of a cookie. Over HTTPS it has the `__Host-` prefix, so that other
-    /// hosts in the domain and pages without TLS cannot set it.
+    /// hosts in the domain and pages without TLS cannot set it. That prefix requires `Path=/`,
+    /// which would send the cookie to the host's other applications, so a sub-path uses `__Secure-`.
     fn cookie_name(&self, name: &str) -> String {
-        format!("{}ax_{name}", if self.is_secure() { "__Host-" } else { "" })
+        let prefix = match (self.is_secure(), self.base_path()) {
+            (false, _) => "",
+            (true, "") => "__Host-",
+            (true, _) => "__Secure-",
+        };
+        format!("{prefix}ax_{name}")
     }
 
     fn cookie(&self, headers: &HeaderMap, name: &str) -> Option<String> {
@@ -101,8 +109,9 @@ impl Gate {
     }
 
     fn set_cookie(&self, name: &str, value: &str, seconds: u32) -> HeaderValue {
+        let path = if self.base_path().is_empty() { "/" } else { self.base_path() };
         let cookie = Cookie::build((self.cookie_name(name), value))
-            .path("/")
+            .path(path)
             .http_only(true)
             .secure(self.is_secure())
             .same_site(SameSite::Lax)
@@ -130,6 +139,17 @@ mod tests {
         assert_eq!(
             gate.set_session_cookie("a"),
             "__Host-ax_session=a; HttpOnly; SameSite=Lax; Secure; Path=/; Max-Age=43200"
+        );
+    }
+
+    #[test]
+    fn cookie_is_limited_to_the_sub_path() {
+        let mut settings = AccessSettings::default();
+        settings.access.url = "https://tools.example.org/code/".into();
+        let gate = Gate::new(&settings, AdminToken::new(""), None).unwrap();
+        assert_eq!(
+            gate.set_session_cookie("a"),
+            "__Secure-ax_session=a; HttpOnly; SameSite=Lax; Secure; Path=/code; Max-Age=43200"
         );
     }
 }

@@ -143,6 +143,12 @@ impl Gate {
         format!("{}{path}", self.url.as_ref().map_or("", |url| url.as_str().trim_end_matches('/')))
     }
 
+    /// Returns the path of `access.url` without a final slash, such as `/code`. It is empty unless
+    /// the server is below a sub-path.
+    pub fn base_path(&self) -> &str {
+        self.url.as_ref().map_or("", |url| url.path().trim_end_matches('/'))
+    }
+
     /// Checks whether the public URL uses HTTPS.
     pub fn is_secure(&self) -> bool {
         self.url.as_ref().is_some_and(|url| url.scheme() == "https")

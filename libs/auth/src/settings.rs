@@ -13,6 +13,11 @@ use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, net::IpAddr};
 
+/// The first segments of the server's routes. A node also answers without its sub-path, so the
+/// sub-path must not begin with one of them.
+const ROUTES: &str = "account api assets auth debug docs file files healthz log mcp metrics name \
+                      part plugins readyz register symbols tree";
+
 /// All access control settings. By default, anyone can read everything.
 #[derive(Debug, Clone, Default)]
 pub struct AccessSettings {
@@ -34,7 +39,7 @@ pub struct AccessSettings {
 pub struct AccessSection {
     /// Whether every caller must authenticate. Implied by `[oidc]` and `[proxy]`.
     pub required: bool,
-    /// The public URL that users open in their browsers.
+    /// The public URL that users open in their browsers. It may have a sub-path.
     pub url: String,
     /// Additional host names that browsers may use to reach a node.
     pub hosts: Vec<String>,
@@ -155,13 +160,13 @@ impl AccessSettings {
     pub fn check(&self) -> Result<(), CodedError> {
         let Self { access, oidc, proxy, grants, code_hosts } = self;
         if self.has_people() || !access.url.is_empty() {
-            let url = secure_url(&access.url).filter(|it| it.path() == "/");
-            url.ok_or_else(|| {
+            let url = secure_url(&access.url).ok_or_else(|| {
                 bad(
                     "access.url",
                     "expected the public URL that users open, such as https://search.example.org",
                 )
             })?;
+            check_base_path(&url)?;
         }
         if access.hosts.iter().any(|it| it.contains(['/', ':', '*'])) {
             return Err(bad("access.hosts", "expected host names without a scheme, port or `*`"));
@@ -228,6 +233,31 @@ pub(super) fn secure_url(text: &str) -> Option<Url> {
     (is_plain && (url.scheme() == "https" || url.scheme() == "http" && is_here)).then_some(url)
 }
 
+/// Checks the path of `access.url`. Its characters must need no escaping in HTML or in a cookie.
+fn check_base_path(url: &Url) -> Result<(), CodedError> {
+    if url.path() == "/" {
+        return Ok(());
+    }
+    let segments: Vec<&str> = url.path().trim_end_matches('/').split('/').skip(1).collect();
+    let is_plain = |segment: &str| {
+        segment.starts_with(|c: char| c.is_ascii_alphanumeric())
+            && segment.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_.".contains(&it))
+    };
+    let is_valid =
+        segments.iter().copied().all(is_plain) && url.query().is_none() && url.fragment().is_none();
+    match segments.first().filter(|_| is_valid) {
+        None => Err(bad(
+            "access.url",
+            "expected a path of letters, digits, `-`, `_` and `.`, such as /code, and no query",
+        )),
+        Some(first) if ROUTES.split(' ').any(|route| route == *first) => Err(bad(
+            "access.url",
+            format!("the path must not begin with `/{first}`, which is a route of the server"),
+        )),
+        Some(_) => Ok(()),
+    }
+}
+
 fn in_section(section: &str, fault: CodedError) -> CodedError {
     let (message, field) =
         (format!("{section}: {}", fault.message), format!("{section}.{}", fault.field));
@@ -237,6 +267,21 @@ fn in_section(section: &str, fault: CodedError) -> CodedError {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn sub_path_must_be_plain_and_must_not_hide_a_route() {
+        let is_accepted = |path: &str| {
+            let mut settings = AccessSettings::default();
+            settings.access.url = format!("https://tools.example.org{path}");
+            settings.check().is_ok()
+        };
+        for path in ["", "/", "/code", "/code/", "/tools/api", "/code-v1.2"] {
+            assert!(is_accepted(path), "{path}");
+        }
+        for path in ["//", "//code", "/a b", "/a;b", "/code?a", "/.well-known", "/api", "/docs/a"] {
+            assert!(!is_accepted(path), "{path}");
+        }
+    }
 
     #[test]
     fn insecure_settings_are_rejected() {

@@ -7,6 +7,7 @@
 //! `ax-api`.
 
 pub mod admin;
+mod base_path;
 mod budget_middleware;
 mod chunked_body;
 mod commands;
@@ -125,7 +126,9 @@ pub fn router(state: HttpState, pages: Router<HttpState>, operations: Router) ->
         }
         routes.route(operation.path, handler)
     });
-    api.route("/api/v1/openapi.json", get(openapi::describe))
+    let gate = state.gate.clone();
+    let routes = api
+        .route("/api/v1/openapi.json", get(openapi::describe))
         .route("/debug/queries", require_scope(get(live_queries::follow), &state, Scope::Admin))
         .route("/healthz", get(health::alive))
         .route("/readyz", get(health::ready))
@@ -142,7 +145,8 @@ pub fn router(state: HttpState, pages: Router<HttpState>, operations: Router) ->
             CompressionLayer::new(),
             from_fn_with_state(Arc::new(state.clone()), identify_and_reserve),
         ))
-        .with_state(state)
+        .with_state(state);
+    base_path::accept(gate.base_path(), routes)
 }
 
 async fn trace_and_secure(State(is_secure): State<bool>, request: Request, next: Next) -> Response {

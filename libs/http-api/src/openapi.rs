@@ -70,7 +70,7 @@ pub(super) async fn describe(State(state): State<HttpState>) -> Json<Value> {
     for operation in operations::all() {
         paths[operation.path][operation.method] = described(&operation, limits, &mut schemas);
     }
-    Json(json!({
+    let mut description = json!({
         "openapi": "3.1.0",
         "info": {"title": "AutomatosX", "version": env!("CARGO_PKG_VERSION")},
         "paths": paths,
@@ -78,7 +78,11 @@ pub(super) async fn describe(State(state): State<HttpState>) -> Json<Value> {
             "schemas": schemas.take_definitions(true),
             "securitySchemes": {"adminToken": {"type": "http", "scheme": "bearer"}},
         },
-    }))
+    });
+    if !state.gate.base_path().is_empty() {
+        description["servers"] = json!([{"url": state.gate.base_path()}]);
+    }
+    Json(description)
 }
 
 fn described(operation: &Operation, limits: RequestLimits, schemas: &mut SchemaGenerator) -> Value {

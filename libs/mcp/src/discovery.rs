@@ -14,7 +14,17 @@ use serde_json::{Value, json};
 /// `/register`, and show that route's error to the user. The error therefore explains API keys.
 pub(crate) fn routes(state: &HttpState) -> Router<HttpState> {
     match state.gate.mcp_metadata() {
-        Some((path, metadata)) => Router::new().route(path, get(Json(metadata))),
+        Some((path, metadata)) if state.gate.base_path().is_empty() => {
+            Router::new().route(path, get(Json(metadata)))
+        }
+        // The challenge names a URL below the sub-path. RFC 9728 also derives one at the host's
+        // root, which works if the proxy forwards it.
+        Some((path, metadata)) => {
+            let derived = path.replace("/mcp", &format!("{}/mcp", state.gate.base_path()));
+            Router::new()
+                .route(path, get(Json(metadata.clone())))
+                .route(&derived, get(Json(metadata)))
+        }
         None if state.gate.is_required() => Router::new().route("/register", post(no_oauth)),
         None => Router::new(),
     }

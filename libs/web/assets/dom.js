@@ -1,5 +1,8 @@
 // Shared helpers for elements, clicks, requests, storage and status messages.
 
+/** The server's sub-path, such as `/code`, or an empty string. */
+export const BASE = new URL("..", import.meta.url).pathname.slice(0, -1);
+
 /** @type {(selector: string, within?: ParentNode) => HTMLElement | null} */
 export const one = (selector, within = document) => within.querySelector(selector);
 
@@ -132,10 +135,10 @@ export function kept(name, value, storage = "localStorage") {
     return value;
   };
   return {
-    get: () => attempt(() => (value = JSON.parse(window[storage].getItem(`ax.${name}`) ?? "null") ?? value)),
+    get: () => attempt(() => (value = JSON.parse(window[storage].getItem(`ax${BASE}.${name}`) ?? "null") ?? value)),
     set(next) {
       value = next;
-      attempt(() => window[storage].setItem(`ax.${name}`, JSON.stringify(next)));
+      attempt(() => window[storage].setItem(`ax${BASE}.${name}`, JSON.stringify(next)));
     },
   };
 }

@@ -1,5 +1,5 @@
 // Single-key shortcuts. They are ignored in input fields and can be disabled (WCAG 2.1.4).
-import { all, box, goTo, kept, onClick, onContent, one } from "./dom.js";
+import { BASE, all, box, goTo, kept, onClick, onContent, one } from "./dom.js";
 import { closePanel, copyLink, openName, stepLine, stepMatch, stepName } from "./file.js";
 
 const areOn = kept("keys", true);
@@ -18,7 +18,7 @@ const KEYS = {
   o: () => (one(".row:focus") ? openName(true) : one("main a:focus")?.click()),
   n: () => stepMatch(1),
   p: () => stepMatch(-1),
-  t: () => location.assign(one("#finder")?.getAttribute("href") ?? "/files"),
+  t: () => location.assign(one("#finder")?.getAttribute("href") ?? `${BASE}/files`),
   y: copyLink,
 };
 

@@ -1,5 +1,5 @@
 // Search as you type. Everything typed before Enter shares one browser history entry.
-import { Latest, box, form, main, one, say } from "./dom.js";
+import { BASE, Latest, box, form, main, one, say } from "./dom.js";
 
 /** Debounce delay between keystrokes, in milliseconds. */
 const PAUSE = 90;
@@ -63,6 +63,6 @@ async function submit(event) {
   event.preventDefault();
   requests.cancel();
   const url = asked();
-  if (url.pathname !== "/files") location[hasEntry ? "replace" : "assign"](url);
+  if (url.pathname !== `${BASE}/files`) location[hasEntry ? "replace" : "assign"](url);
   else if (await update(0)) one("[data-result]")?.click();
 }

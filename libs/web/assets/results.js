@@ -1,5 +1,5 @@
 // Loads more content in place: more files, a file's other matches, full counts and directories.
-import { Latest, all, goTo, load, onClick, onContent, one, urlOf } from "./dom.js";
+import { BASE, Latest, all, goTo, load, onClick, onContent, one, urlOf } from "./dom.js";
 
 /** Delay in milliseconds before counting all matches, which can be slow. New results restart it. */
 const PAUSE = 300;
@@ -27,7 +27,7 @@ export function startResults() {
  * @param {HTMLElement} article
  */
 export async function expand(article) {
-  const part = await load(`/part/lines${urlOf(one("[data-result]", article) ?? article).search}`);
+  const part = await load(`${BASE}/part/lines${urlOf(one("[data-result]", article) ?? article).search}`);
   article.replaceChildren(article.children[0], ...part.body.children);
   article.classList.add("expanded");
 }
@@ -36,7 +36,7 @@ export async function expand(article) {
 async function countAll() {
   const link = one("#count-all");
   if (!link) return counting.cancel();
-  const answer = await counting.load(`/part/facets${urlOf(link).search}`, PAUSE);
+  const answer = await counting.load(`${BASE}/part/facets${urlOf(link).search}`, PAUSE);
   if (!(answer instanceof Document)) return;
   const focused = one("#facets a:focus")?.title;
   for (const id of ["#totals", "#facets"]) one(id)?.replaceWith(one(id, answer) ?? "");
@@ -46,7 +46,7 @@ async function countAll() {
 /** @param {HTMLElement} link */
 async function addFiles(link) {
   const { search } = urlOf(link);
-  const page = await load(`/${search}&from=${all("#results article").length}`);
+  const page = await load(`${BASE}/${search}&from=${all("#results article").length}`);
   if (!link.isConnected) return;
   const first = one("[data-result]", page);
   link.closest("p")?.replaceWith(...all("main > .warn, #results > *", page));

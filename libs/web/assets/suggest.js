@@ -1,5 +1,5 @@
 // The suggestion list under the search box, which completes the word before the caret.
-import { Latest, all, box, goTo, onClick, one } from "./dom.js";
+import { BASE, Latest, all, box, goTo, onClick, one } from "./dom.js";
 
 const list = /** @type {HTMLElement} */ (one("#suggestions"));
 const requests = new Latest();
@@ -24,8 +24,8 @@ const word = () => box.value.slice(0, box.selectionStart ?? 0).split(/[\s(]/).po
 /** @returns {Promise<void>} */
 async function update() {
   choose(-1);
-  if (!word() || location.pathname === "/files") return show([]);
-  const answer = await requests.load(`/part/suggestions?${new URLSearchParams({ q: word() })}`, 60);
+  if (!word() || location.pathname === `${BASE}/files`) return show([]);
+  const answer = await requests.load(`${BASE}/part/suggestions?${new URLSearchParams({ q: word() })}`, 60);
   if (answer) show(answer instanceof Error ? [] : all("li", answer));
 }
 

@@ -8,10 +8,12 @@
 //!    may read, but nothing else checks a scope. To show cluster data, such as the status, first
 //!    require the `operator` scope, as `plugins.rs` does.
 //! 2. Build the body with `maud::html!`. Wrap untrusted names, paths and messages in `html::Name`,
-//!    and code or queries in `html::Text`. Build URLs with `html::address`.
+//!    and code or queries in `html::Text`. Build URLs with `html::address`, starting at `/`.
+//!    `base_path.rs` adds the server's sub-path to them. In a script, start a URL with `BASE`.
 //! 3. Return `visit.page(title, query, &body)`, or `layout::part(body)` for a fragment that a
 //!    script loads. If the handler returns an error, the user gets the error page.
-//! 4. Register the handler in [`routes`].
+//! 4. Register the handler in [`routes`]. Add a new first path segment to `ROUTES` in
+//!    `libs/auth/src/settings.rs`.
 //! 5. Put styles in `assets/ax.css`, and list any new script in `assets.rs`. The Content Security
 //!    Policy blocks inline styles and scripts.
 //! 6. Add the URL to `services/query/tests/all/permissions/world.rs` and to `EVERY_PAGE` in
@@ -20,6 +22,7 @@
 
 mod account;
 mod assets;
+mod base_path;
 mod code;
 mod code_host;
 mod facets;
@@ -57,9 +60,10 @@ use layout::{Head, Tab};
 use maud::Markup;
 use std::sync::Arc;
 
-/// Returns the routes of the web UI, which the query node mounts next to the API.
-pub fn routes() -> Router<HttpState> {
-    assets::routes()
+/// Returns the routes of the web UI, which the query node mounts next to the API. `prefix` is the
+/// server's sub-path, or empty.
+pub fn routes(prefix: &str) -> Router<HttpState> {
+    let pages = assets::routes()
         .merge(account::routes())
         .merge(manual::routes())
         .merge(sign_in::routes())
@@ -73,7 +77,8 @@ pub fn routes() -> Router<HttpState> {
         .route("/plugins", page(Tab::Code, plugins::show))
         .route("/part/lines", page(Tab::Code, search::lines))
         .route("/part/facets", page(Tab::Code, facets::show))
-        .route("/part/suggestions", page(Tab::Code, suggest::show))
+        .route("/part/suggestions", page(Tab::Code, suggest::show));
+    base_path::add(prefix, pages)
 }
 
 /// A request for a page.

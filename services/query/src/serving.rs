@@ -131,7 +131,7 @@ impl Shared {
             gate: self.gate.clone(),
             render_metrics: deps.render_metrics.clone(),
         };
-        let fronts = ax_query_node_web::routes()
+        let fronts = ax_query_node_web::routes(self.gate.base_path())
             .merge(ax_query_node_mcp::routes(state.clone(), &self.config.mcp_origins));
         (router(state.clone(), fronts, deps.operations.clone()), metrics_router(state))
     }

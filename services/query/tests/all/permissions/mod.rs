@@ -4,6 +4,7 @@
 mod callers;
 mod cost;
 mod nodes;
+mod sub_path;
 mod twins;
 mod world;
 
