@@ -96,7 +96,12 @@ async fn retry_with_new_tokens(name: &str, client: &Client, ingest: &IngestHandl
     let mut known = None;
     loop {
         let now = client.secret_hash().await;
-        if std::mem::replace(&mut known, now) != now {
+        let before = std::mem::replace(&mut known, now);
+        if before != now {
+            if before.is_some() {
+                // The lock holder knows nothing of a pause that this process has started.
+                ingest.pacing().resume(client.settings().base());
+            }
             ingest.retry_failed(name).await;
         }
         sleep(TICK).await;
