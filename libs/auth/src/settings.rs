@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, net::IpAddr};
 /// The first segments of the server's routes. A node also answers without its sub-path, so the
 /// sub-path must not begin with one of them.
 const ROUTES: &str = "account api assets auth debug docs file files healthz log mcp metrics name \
-                      part plugins readyz register symbols tree";
+                      part plugins readyz register symbols tree webhooks";
 
 /// All access control settings. By default, anyone can read everything.
 #[derive(Debug, Clone, Default)]
@@ -142,6 +142,14 @@ impl Default for OidcSection {
             required_claims: Vec::new(),
             allowed_email_domains: Vec::new(),
         }
+    }
+}
+
+impl AccessSection {
+    /// Returns the path of `url` without a final slash, such as `/code`, or an empty string.
+    pub fn base_path(&self) -> String {
+        secure_url(&self.url)
+            .map_or_else(String::new, |url| url.path().trim_end_matches('/').to_owned())
     }
 }
 

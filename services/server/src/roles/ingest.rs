@@ -113,11 +113,22 @@ pub async fn run(started: Started) -> Result<(), CodedError> {
     let plugins = plugins::start(&config, &store, &cluster, &[World::Filter]);
     let (handle, drain) =
         start(&config, (&cluster, &store, &plugins), &log, &mut work, &shutdown).await?;
-    let routes = webhook::router(handle, settings(&config).webhooks);
+    let routes = webhook_routes(&config, handle);
     let _ = pushes.set(routes.merge(super::history::routes(&config, &cluster, &plugins))); // set only here
     while work.join_next().await.is_some() {}
     drain.confirm().await;
     Ok(())
+}
+
+/// Returns the webhook routes. They also answer below the sub-path of `access.url`, because not
+/// every reverse proxy can remove a prefix.
+pub fn webhook_routes(config: &Config, handle: IngestHandle) -> axum::Router {
+    let routes = webhook::router(handle, settings(config).webhooks);
+    let base_path = config.access.base_path();
+    if base_path.is_empty() {
+        return routes;
+    }
+    routes.clone().nest(&base_path, routes)
 }
 
 /// Returns a router that holds requests until `routes` is set, because code hosts do not retry

@@ -16,7 +16,7 @@ use ax_cluster::{Cluster, Registration, Role, Shape, replication::Replicator};
 use ax_config::{Config, address};
 use ax_coordinator::OpenLog;
 use ax_indexer::{Indexer, IndexerConfig, IndexerDeps};
-use ax_ingest::{IngestHandle, webhook};
+use ax_ingest::IngestHandle;
 use ax_model::{Code, CodedError, without_secrets};
 use ax_plugins::{Plugins, World};
 use ax_store::Store;
@@ -150,7 +150,7 @@ async fn take_pushes(
         return Ok(());
     }
     let listener = roles::ops::bind("ingest.listen", &config.ingest.listen).await?;
-    let router = webhook::router(handle, roles::ingest::settings(config).webhooks);
+    let router = roles::ingest::webhook_routes(config, handle);
     work.spawn(roles::ops::serve(listener, router, shutdown.clone()));
     Ok(())
 }

@@ -23,7 +23,7 @@ struct Setup {
 }
 
 impl Setup {
-    async fn start(poll_seconds: u32) -> anyhow::Result<Self> {
+    async fn start(poll_seconds: u32, public_url: &str) -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
         let repo = GitRepo::init(folder.path().join("project"), "project").await?;
         repo.write("src/main.rs", "fn main() { needle(); }\n")?;
@@ -39,6 +39,7 @@ impl Setup {
             ("AX_INGEST__POLL_REMOTE_SECONDS", poll_seconds.to_string()),
             ("AX_INGEST__WEBHOOK_SECRET", SECRET.to_owned()),
             ("AX_INGEST__LISTEN", pushes.clone()),
+            ("AX_ACCESS__URL", public_url.to_owned()),
             ("AX_TELEMETRY__LOG_FILTER", "debug".to_owned()),
         ];
         let variables = variables.each_ref().map(|(name, value)| (*name, value.as_str()));
@@ -63,9 +64,9 @@ impl Setup {
         ])
     }
 
-    async fn push(&self, body: &str, signature: &str) -> anyhow::Result<u16> {
+    async fn push(&self, prefix: &str, body: &str, signature: &str) -> anyhow::Result<u16> {
         let request =
-            reqwest::Client::new().post(format!("http://{}/webhooks/github", self.pushes));
+            reqwest::Client::new().post(format!("http://{}{prefix}/webhooks/github", self.pushes));
         let request = request.header("X-Hub-Signature-256", signature).body(body.to_owned());
         Ok(request.send().await?.status().as_u16())
     }
@@ -77,7 +78,7 @@ fn account() -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn remotes_are_cloned_and_polled() {
-    let mut setup = Setup::start(1).await.unwrap();
+    let mut setup = Setup::start(1, "http://localhost").await.unwrap();
     polled(&mut setup).await.unwrap();
     refused(&setup).await.unwrap();
     nothing_told(&setup).await.unwrap();
@@ -180,7 +181,7 @@ fn holds(folder: &Path, text: &str) -> anyhow::Result<bool> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_signed_push_is_fetched_at_once() {
-    let mut setup = Setup::start(86_400).await.unwrap();
+    let mut setup = Setup::start(86_400, "http://localhost/code/").await.unwrap();
     pushed(&mut setup).await.unwrap();
     setup.server.no_panics().unwrap();
 }
@@ -194,14 +195,17 @@ async fn pushed(setup: &mut Setup) -> anyhow::Result<()> {
     }
     setup.repo.write("src/new.rs", "fn pushed() {}\n")?;
     setup.repo.commit("a push").await?;
-    for (num_files, url) in [(1, &ssh), (2, &private)] {
+    for (num_files, url, prefix) in [(1, &ssh, ""), (2, &private, "/code")] {
         let body =
             serde_json::json!({ "repository": { "ssh_url": url, "clone_url": url } }).to_string();
         let mut mac = Hmac::<sha2::Sha256>::new_from_slice(SECRET.as_bytes())?;
         mac.update(body.as_bytes());
         let signature = format!("sha256={}", hex::encode(mac.finalize().into_bytes()));
-        ensure!(setup.push(&body, "sha256=00").await? == 401, "an unsigned push is refused");
-        ensure!(setup.push(&body, &signature).await? == 202, "a signed one is taken");
+        ensure!(
+            setup.push(prefix, &body, "sha256=00").await? == 401,
+            "an unsigned push is refused"
+        );
+        ensure!(setup.push(prefix, &body, &signature).await? == 202, "a signed one is taken");
         setup.api().wait_for_count("content:pushed", num_files, FRESH_WITHIN).await?;
     }
     Ok(())
