@@ -12,7 +12,6 @@ use crate::{
     people::person,
 };
 use ax_access::Scope;
-use ax_cluster::replication::next_number;
 use ax_model::CodedError;
 use ax_proto::access::Person;
 use http::HeaderValue;
@@ -126,12 +125,9 @@ impl Gate {
     /// out. The record has no groups or address, which would otherwise outlast the token.
     fn record_new_user(self: &Arc<Self>, user: &Person) {
         let gate = self.clone();
-        let record = Person {
-            number: next_number(None::<&Person>),
-            groups: Vec::new(),
-            email: String::new(),
-            ..user.clone()
-        };
+        // The lowest version number. If the coordination store has lost its data, this record must
+        // not supersede the backup, which may contain a sign-out.
+        let record = Person { number: 1, groups: Vec::new(), email: String::new(), ..user.clone() };
         self.once_a_minute(&user.id, async move {
             let create = |there: Option<Person>| Ok(there.is_none().then(|| record.clone()));
             gate.update(&record.id, create).await.map(drop)
