@@ -7,6 +7,8 @@ locals {
   has_password = can(var.values.secrets.changes.password.key)
   namespace    = var.create_namespace ? kubernetes_namespace_v1.this[0].metadata[0].name : var.namespace
 
+  etcd_client_values = local.install_etcd && var.etcd.tls != "disabled" ? [file("${path.module}/etcd/client-values.yaml")] : []
+
   values = merge(
     {
       # So that all names are known here.
@@ -44,6 +46,16 @@ check "sign_in" {
       [var.sign_in != null, can(var.values.signIn)], [for text in var.extra_values : can(yamldecode(text).signIn)]
     ))
     error_message = "Set sign_in to oidc, proxy, keys or none. Without it a new release is refused, and one that is there lets whoever reaches it read all code."
+  }
+}
+
+check "etcd_tls" {
+  assert {
+    condition = !local.install_etcd || var.etcd.tls == "required"
+    error_message = join(" ", [
+      "With etcd.tls = \"${var.etcd.tls}\", any pod that can reach etcd can make itself an admin of AutomatosX.",
+      "See docs/guides/etcd.md for the steps to \"required\".",
+    ])
   }
 }
 
@@ -89,7 +101,7 @@ resource "helm_release" "this" {
   chart     = coalesce(var.chart, "${path.module}/../../../helm/automatosx")
   version   = var.chart_version
   timeout   = var.timeout_seconds
-  values    = concat([yamlencode(var.values), yamlencode(local.values)], var.extra_values)
+  values    = concat([yamlencode(var.values), yamlencode(local.values)], local.etcd_client_values, var.extra_values)
 
   depends_on = [helm_release.etcd, kubernetes_secret_v1.kafka]
 }

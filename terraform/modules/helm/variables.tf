@@ -119,17 +119,26 @@ variable "storage_class" {
 }
 
 variable "etcd" {
-  description = "The etcd that is installed in the namespace if the values name no other one."
+  description = <<-EOT
+    The etcd that is installed in the namespace if the values name no other one. With `tls = "required"`, it accepts only
+    clients that have its certificate. An existing etcd without TLS needs one apply with "migrating" first (see
+    docs/guides/etcd.md), or can stay unauthenticated with "disabled".
+  EOT
   type = object({
     replicas = optional(number, 3)
     storage  = optional(string, "8Gi")
     image    = optional(string, "quay.io/coreos/etcd:v3.6.12")
+    tls      = optional(string, "required")
   })
   default = {}
 
   validation {
     condition     = contains([1, 3, 5], var.etcd.replicas)
     error_message = "etcd has 1, 3 or 5 members, since it needs a majority."
+  }
+  validation {
+    condition     = contains(["required", "migrating", "disabled"], var.etcd.tls)
+    error_message = "etcd.tls must be required, migrating or disabled."
   }
 }
 

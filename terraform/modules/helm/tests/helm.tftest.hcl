@@ -36,6 +36,47 @@ run "installs_the_chart_beside_it" {
   }
 }
 
+run "bundled_etcd_requires_tls_by_default" {
+  assert {
+    condition     = yamldecode(helm_release.etcd[0].values[0]).tls == "required"
+    error_message = "etcd would accept any client."
+  }
+  assert {
+    condition     = yamldecode(helm_release.this.values[2]).config.coordination.endpoints == ["https://automatosx-etcd:2379"]
+    error_message = "The pods would not use TLS."
+  }
+}
+
+run "migrating_etcd_warns_and_moves_the_pods_to_tls" {
+  variables {
+    etcd = { tls = "migrating" }
+  }
+  assert {
+    condition     = yamldecode(helm_release.this.values[2]).certificates.coordination.existingSecret == "automatosx-etcd-client"
+    error_message = "The pods would have no certificate when etcd starts to require it."
+  }
+  expect_failures = [check.etcd_tls]
+}
+
+run "etcd_without_tls_warns_and_leaves_the_pods_unchanged" {
+  variables {
+    etcd = { tls = "disabled" }
+  }
+  assert {
+    condition     = length(helm_release.this.values) == 2
+    error_message = "The pods would use TLS with an etcd that has none."
+  }
+  expect_failures = [check.etcd_tls]
+}
+
+run "unknown_tls_mode_is_rejected" {
+  command = plan
+  variables {
+    etcd = { tls = "true" }
+  }
+  expect_failures = [var.etcd]
+}
+
 run "an_etcd_of_your_own" {
   variables {
     values = {
@@ -48,6 +89,10 @@ run "an_etcd_of_your_own" {
   assert {
     condition     = length(helm_release.etcd) == 0 && length(kubernetes_secret_v1.kafka) == 0
     error_message = "Something was installed that nobody needs."
+  }
+  assert {
+    condition     = !strcontains(join("", helm_release.this.values), "automatosx-etcd")
+    error_message = "The pods would get the address or the certificate of the bundled etcd."
   }
 }
 

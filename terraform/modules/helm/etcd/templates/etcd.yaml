@@ -3,10 +3,33 @@ Members find one another by the names of their pods. One that lost its volume ca
 says what to do.
 */}}
 {{- $name := .Release.Name }}
+{{- include "etcd.checkMode" . }}
+{{- $tls := ne .Values.tls "disabled" }}
+{{- $plain := ne .Values.tls "required" }}
+{{- /* etcd can serve clients with and without TLS on one port, but needs a second port to do that for peers. */}}
+{{- $clientUrls := list }}
+{{- $peerUrls := list }}
+{{- $peerPorts := list }}
+{{- if $plain }}
+{{- $clientUrls = append $clientUrls "http://0.0.0.0:2379" }}
+{{- $peerUrls = append $peerUrls "http://0.0.0.0:2380" }}
+{{- $peerPorts = append $peerPorts (dict "name" "peer" "port" 2380) }}
+{{- end }}
+{{- if $tls }}
+{{- $clientUrls = append $clientUrls "https://0.0.0.0:2379" }}
+{{- $peerUrls = append $peerUrls "https://0.0.0.0:2382" }}
+{{- $peerPorts = append $peerPorts (dict "name" "peer-tls" "port" 2382) }}
+{{- end }}
+{{- $peerUrl := ternary "etcd.plainPeerUrl" "etcd.tlsPeerUrl" $plain }}
 {{- $members := list }}
 {{- range until (int .Values.replicas) }}
-{{- $members = append $members (printf "%s-%d=http://%s-%d.%s-members:2380" $name . $name . $name) }}
+{{- $pod := printf "%s-%d" $name . }}
+{{- $members = append $members (printf "%s=%s" $pod (include $peerUrl (list $name $pod))) }}
 {{- end }}
+{{- $ports := list (dict "port" 2379) }}
+{{- range $peerPorts }}{{ $ports = append $ports (pick . "port") }}{{ end }}
+{{- /* The kubelet has no client certificate, so its probes use a port that serves only health and metrics. */}}
+{{- $probePort := ternary "health" "client" $tls }}
 {{- $labels := dict "app.kubernetes.io/name" "etcd" "app.kubernetes.io/instance" $name }}
 apiVersion: v1
 kind: Service
@@ -27,13 +50,14 @@ spec:
   # None is ready before it has found a majority.
   publishNotReadyAddresses: true
   selector: {{- toYaml $labels | nindent 4 }}
-  ports: [{name: peer, port: 2380}]
+  ports: {{ toJson $peerPorts }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- toYaml $labels | nindent 4 }}
+  annotations: {automatosx/etcd-tls: {{ .Values.tls }}}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-members
@@ -68,24 +92,44 @@ spec:
           args:
             - --name=$(POD_NAME)
             - --data-dir=/data/etcd
-            - --listen-client-urls=http://0.0.0.0:2379
-            - --advertise-client-urls=http://$(POD_NAME).{{ $name }}-members:2379
-            - --listen-peer-urls=http://0.0.0.0:2380
-            - --initial-advertise-peer-urls=http://$(POD_NAME).{{ $name }}-members:2380
+            - --listen-client-urls={{ join "," $clientUrls }}
+            - --advertise-client-urls={{ ternary "https" "http" $tls }}://$(POD_NAME).{{ $name }}-members:2379
+            - --listen-peer-urls={{ join "," $peerUrls }}
+            - --initial-advertise-peer-urls={{ include $peerUrl (list $name "$(POD_NAME)") }}
             - --initial-cluster={{ join "," $members }}
             - --initial-cluster-token={{ $name }}
+            {{- if $tls }}
+            - --listen-metrics-urls=http://0.0.0.0:2381
+            {{- range list "" "peer-" }}
+            - --{{ . }}cert-file=/etc/etcd/tls.crt
+            - --{{ . }}key-file=/etc/etcd/tls.key
+            - --{{ . }}trusted-ca-file=/etc/etcd/ca.crt
+            - --{{ . }}client-cert-auth
+            {{- end }}
+            - --peer-cert-allowed-cn={{ $name }}
+            {{- end }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- if $tls }}
+            # These settings let `kubectl exec … etcdctl` work without flags.
+            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD_NAME).{{ $name }}-members:2379"}
+            {{- include "etcd.etcdctlEnv" . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: client, containerPort: 2379}
-            - {name: peer, containerPort: 2380}
+            {{- range $peerPorts }}
+            - {name: {{ .name }}, containerPort: {{ .port }}}
+            {{- end }}
+            {{- if $tls }}
+            - {name: health, containerPort: 2381}
+            {{- end }}
           readinessProbe:
-            httpGet: {path: /health, port: client}
+            httpGet: {path: /health, port: {{ $probePort }}}
             periodSeconds: 5
           # The state of this member alone: a restart does not bring a majority back.
           livenessProbe:
-            httpGet: {path: "/health?serializable=true", port: client}
+            httpGet: {path: "/health?serializable=true", port: {{ $probePort }}}
             periodSeconds: 10
             failureThreshold: 6
           resources:
@@ -97,6 +141,12 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
+            {{- if $tls }}
+            - {name: certificates, mountPath: /etc/etcd, readOnly: true}
+      volumes:
+        - name: certificates
+          secret: {secretName: {{ $name }}-members, defaultMode: 0440}
+            {{- end }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
@@ -116,7 +166,7 @@ spec:
   selector:
     matchLabels: {{- toYaml $labels | nindent 6 }}
 ---
-# It has no passwords, so only members and AutomatosX may reach it.
+# Only members, AutomatosX and the migration job may connect. Not every Kubernetes cluster enforces this policy.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -128,10 +178,14 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - ports: [{port: 2379}]
-      from: [{podSelector: {matchLabels: {app.kubernetes.io/name: automatosx}}}]
-    - ports: [{port: 2379}, {port: 2380}]
+      from:
+        - podSelector: {matchLabels: {app.kubernetes.io/name: automatosx}}
+        {{- if eq .Values.tls "migrating" }}
+        - podSelector: {matchLabels: {app.kubernetes.io/name: etcd-migration, app.kubernetes.io/instance: {{ $name }}}}
+        {{- end }}
+    - ports: {{ toJson $ports }}
       from: [{podSelector: {matchLabels: {{ toJson $labels }}}}]
   egress:
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
-    - ports: [{port: 2379}, {port: 2380}]
+    - ports: {{ toJson $ports }}
       to: [{podSelector: {matchLabels: {{ toJson $labels }}}}]
