@@ -65,9 +65,14 @@ provider "kubernetes" {
 module "cloud" {
   source = "../../modules/aws"
 
-  eks_cluster = var.eks_cluster
-  shards      = var.shards
-  kafka       = { subnet_ids = var.subnet_ids }
+  eks_cluster   = var.eks_cluster
+  shards        = var.shards
+  force_destroy = var.force_destroy
+  kafka = {
+    subnet_ids    = var.subnet_ids
+    volume_gb     = var.kafka_volume_gb
+    max_volume_gb = var.kafka_max_volume_gb
+  }
 }
 
 module "release" {
@@ -78,6 +83,7 @@ module "release" {
   image          = var.image
   repositories   = var.repositories
   storage_class  = var.storage_class
+  etcd           = { tls = var.etcd_tls }
   sign_in        = var.sign_in
   extra_values   = var.extra_values
 }

@@ -14,7 +14,7 @@ variable "subnet_ids" {
 }
 
 variable "shards" {
-  description = "Number of shards: four times the indexers that you will ever want. Fixed from the first start on."
+  description = "Initial number of shards: four times your initial number of indexers. Do not change it; add shards with `ax generation start`."
   type        = number
   default     = 16
 }
@@ -50,4 +50,28 @@ variable "extra_values" {
   description = "Further values for the chart as YAML, such as the settings of sign-in."
   type        = list(string)
   default     = []
+}
+
+variable "kafka_volume_gb" {
+  description = "Initial disk size of each Kafka broker. It must fit the first import: allow 0.7 GB per GB of text."
+  type        = number
+  default     = 100
+}
+
+variable "kafka_max_volume_gb" {
+  description = "Maximum size to which MSK grows each disk. To turn autoscaling off, set it to `kafka_volume_gb`."
+  type        = number
+  default     = 1000
+}
+
+variable "force_destroy" {
+  description = "Allow Terraform to delete the bucket with all its objects. Apply this setting before you destroy or replace the bucket."
+  type        = bool
+  default     = false
+}
+
+variable "etcd_tls" {
+  description = "TLS mode of the bundled etcd: required, migrating or disabled. See docs/guides/etcd.md to migrate an existing etcd."
+  type        = string
+  default     = "required"
 }

@@ -40,7 +40,6 @@ provider "azurerm" {
 
 provider "confluent" {}
 
-# Without local accounts, which Azure lets you turn off, take `exec` with kubelogin instead of the certificate below.
 data "azurerm_kubernetes_cluster" "this" {
   name                = var.aks_cluster
   resource_group_name = var.resource_group
@@ -48,11 +47,20 @@ data "azurerm_kubernetes_cluster" "this" {
 
 locals {
   access = data.azurerm_kubernetes_cluster.this.kube_config[0]
+  # For a cluster that uses Entra ID, the certificate in `kube_config` is empty, even if local accounts are enabled.
+  uses_entra_id = length(data.azurerm_kubernetes_cluster.this.azure_active_directory_role_based_access_control) > 0
+  kubelogin = {
+    api_version = "client.authentication.k8s.io/v1beta1"
+    command     = "kubelogin"
+    # The application ID of the AKS API server is the same in every tenant.
+    args = ["get-token", "--login", "azurecli", "--server-id", "6dae42f8-4368-4678-94ff-3960e28e3630"]
+  }
   kubernetes = {
     host                   = local.access.host
     cluster_ca_certificate = base64decode(local.access.cluster_ca_certificate)
-    client_certificate     = base64decode(local.access.client_certificate)
-    client_key             = base64decode(local.access.client_key)
+    client_certificate     = local.uses_entra_id ? null : base64decode(local.access.client_certificate)
+    client_key             = local.uses_entra_id ? null : base64decode(local.access.client_key)
+    exec                   = local.uses_entra_id ? local.kubelogin : null
   }
 }
 
@@ -65,6 +73,15 @@ provider "kubernetes" {
   cluster_ca_certificate = local.kubernetes.cluster_ca_certificate
   client_certificate     = local.kubernetes.client_certificate
   client_key             = local.kubernetes.client_key
+
+  dynamic "exec" {
+    for_each = local.kubernetes.exec[*]
+    content {
+      api_version = exec.value.api_version
+      command     = exec.value.command
+      args        = exec.value.args
+    }
+  }
 }
 
 module "kafka" {
@@ -82,6 +99,7 @@ module "cloud" {
   aks_cluster = { name = var.aks_cluster, resource_group = var.resource_group }
   shards      = var.shards
   kafka       = module.kafka.kafka
+  replication = var.replication
 }
 
 module "release" {
@@ -92,6 +110,7 @@ module "release" {
   image          = var.image
   repositories   = var.repositories
   storage_class  = var.storage_class
+  etcd           = { tls = var.etcd_tls }
   sign_in        = var.sign_in
   extra_values   = var.extra_values
 }
@@ -99,6 +118,11 @@ module "release" {
 output "search_page" {
   description = "Where the search page is."
   value       = module.release.search_page
+}
+
+output "storage_account" {
+  description = "Name of the storage account."
+  value       = module.cloud.storage_account
 }
 
 output "values_yaml" {

@@ -14,7 +14,7 @@ variable "confluent_environment" {
 }
 
 variable "shards" {
-  description = "Number of shards: four times the indexers that you will ever want. Fixed from the first start on."
+  description = "Initial number of shards: four times your initial number of indexers. Do not change it; add shards with `ax generation start`."
   type        = number
   default     = 16
 }
@@ -50,4 +50,16 @@ variable "extra_values" {
   description = "Further values for the chart as YAML, such as the settings of sign-in."
   type        = list(string)
   default     = []
+}
+
+variable "replication" {
+  description = "Redundancy of the storage account: ZRS, or LRS in a region without zones. Choose it before the first apply."
+  type        = string
+  default     = "ZRS"
+}
+
+variable "etcd_tls" {
+  description = "TLS mode of the bundled etcd: required, migrating or disabled. See docs/guides/etcd.md to migrate an existing etcd."
+  type        = string
+  default     = "required"
 }

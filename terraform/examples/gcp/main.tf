@@ -11,7 +11,7 @@ terraform {
   required_providers {
     google = {
       source  = "hashicorp/google"
-      version = "~> 7.20"
+      version = ">= 7.20, < 9.0"
     }
     helm = {
       source  = "hashicorp/helm"
@@ -61,10 +61,14 @@ provider "kubernetes" {
 module "cloud" {
   source = "../../modules/gcp"
 
-  project = var.project
-  region  = var.region
-  shards  = var.shards
-  kafka   = { subnet = "projects/${var.project}/regions/${var.region}/subnetworks/${var.subnet}" }
+  project       = var.project
+  region        = var.region
+  shards        = var.shards
+  force_destroy = var.force_destroy
+  kafka = {
+    subnet            = "projects/${var.project}/regions/${var.region}/subnetworks/${var.subnet}"
+    bootstrap_address = var.kafka_bootstrap_address
+  }
 }
 
 module "release" {
@@ -75,6 +79,7 @@ module "release" {
   image          = var.image
   repositories   = var.repositories
   storage_class  = var.storage_class
+  etcd           = { tls = var.etcd_tls }
   sign_in        = var.sign_in
   extra_values   = var.extra_values
 }

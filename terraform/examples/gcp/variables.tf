@@ -26,7 +26,7 @@ variable "subnet" {
 }
 
 variable "shards" {
-  description = "Number of shards: four times the indexers that you will ever want. Fixed from the first start on."
+  description = "Initial number of shards: four times your initial number of indexers. Do not change it; add shards with `ax generation start`."
   type        = number
   default     = 16
 }
@@ -62,4 +62,22 @@ variable "extra_values" {
   description = "Further values for the chart as YAML, such as the settings of sign-in."
   type        = list(string)
   default     = []
+}
+
+variable "kafka_bootstrap_address" {
+  description = "Host name of Kafka, without a port. Set it only if your Google provider is too old to report it."
+  type        = string
+  default     = null
+}
+
+variable "force_destroy" {
+  description = "Allow Terraform to delete the bucket with all its objects. Apply this setting before you destroy or replace the bucket."
+  type        = bool
+  default     = false
+}
+
+variable "etcd_tls" {
+  description = "TLS mode of the bundled etcd: required, migrating or disabled. See docs/guides/etcd.md to migrate an existing etcd."
+  type        = string
+  default     = "required"
 }

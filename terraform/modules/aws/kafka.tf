@@ -10,6 +10,8 @@ locals {
     sasl      = "scram-sha-512"
     username  = local.user
   }
+  # Some regions have no storage autoscaling, so it must be possible to do without it.
+  autoscale = try(var.kafka.max_volume_gb > var.kafka.volume_gb, false) ? 1 : 0
   # Port of SCRAM over TLS.
   port = 9096
   # The cluster's own security group is on nodes of managed groups and of EKS Auto Mode.
@@ -80,13 +82,26 @@ resource "aws_msk_cluster" "this" {
   }
 
   lifecycle {
-    # It grows by itself, and can never shrink.
+    # After autoscaling, Terraform would otherwise try to shrink the disks, which MSK rejects.
     ignore_changes = [broker_node_group_info[0].storage_info[0].ebs_storage_info[0].volume_size]
   }
 }
 
+check "kafka_volume" {
+  assert {
+    condition = alltrue([
+      for cluster in aws_msk_cluster.this :
+      cluster.broker_node_group_info[0].storage_info[0].ebs_storage_info[0].volume_size >= var.kafka.volume_gb
+    ])
+    error_message = join(" ", [
+      "Kafka's disks are smaller than kafka.volume_gb, which applies only to a new cluster.",
+      "Grow them with `aws kafka update-broker-storage`, as described in docs/guides/deploy/aws.md.",
+    ])
+  }
+}
+
 resource "aws_appautoscaling_target" "volume" {
-  count = local.create
+  count = local.autoscale
 
   service_namespace  = "kafka"
   scalable_dimension = "kafka:broker-storage:VolumeSize"
@@ -96,7 +111,7 @@ resource "aws_appautoscaling_target" "volume" {
 }
 
 resource "aws_appautoscaling_policy" "volume" {
-  count = local.create
+  count = local.autoscale
 
   name               = "${var.name}-kafka-volume"
   policy_type        = "TargetTrackingScaling"

@@ -78,7 +78,7 @@ variable "keep_deleted_days" {
 }
 
 variable "force_destroy" {
-  description = "Whether `terraform destroy` may delete a bucket that has objects."
+  description = "Allow Terraform to delete the bucket with all its objects. Apply this setting before you destroy or replace the bucket."
   type        = bool
   default     = false
 }
@@ -99,9 +99,10 @@ variable "kms_key_arn" {
 
 variable "kafka" {
   description = <<-EOT
-    Kafka to create in MSK. `subnet_ids` are one subnet in each of two or three zones, private ones. The disks hold
-    all text to be searched, packed, on each broker of three, and grow up to `max_volume_gb`. Nodes that do not have
-    the cluster's own security group need theirs in `client_security_group_ids`.
+    Kafka to create in MSK. `subnet_ids` are one subnet in each of two or three zones, private ones. `volume_gb` is the
+    initial disk size of each broker, and must fit the first import: allow 0.7 GB per GB of text. MSK grows the disks at
+    most once in six hours, up to `max_volume_gb`. Equal values turn autoscaling off. Nodes that do not have the
+    cluster's own security group need theirs in `client_security_group_ids`.
   EOT
   type = object({
     subnet_ids                = list(string)
@@ -157,7 +158,7 @@ variable "existing_kafka" {
 }
 
 variable "etcd_endpoints" {
-  description = "Addresses of etcd. The default is the one that modules/helm installs beside the release."
+  description = "Addresses of etcd. With the default, modules/helm installs etcd and switches the pods to its HTTPS address."
   type        = list(string)
   default     = ["http://automatosx-etcd:2379"]
 

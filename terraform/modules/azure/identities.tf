@@ -67,3 +67,25 @@ resource "azurerm_role_assignment" "change" {
     for folder in each.value.folders : "@Resource[${local.blobs}:path] StringLike '${module.common.folders[folder]}*'"
   ])
 }
+
+# AutomatosX sends every deletion as a Blob Batch request. Azure authorises the batch itself with this action on the
+# container, and then each deletion in the batch with the conditions above. The batch has no blob path, so a condition on
+# paths would reject it. See https://learn.microsoft.com/rest/api/storageservices/authorize-with-azure-active-directory
+resource "azurerm_role_definition" "batch" {
+  name        = "${azurerm_storage_account.store.name}: send blob batches"
+  description = "For the pods of ${var.name}"
+  scope       = data.azurerm_resource_group.this.id
+
+  permissions {
+    actions = ["Microsoft.Storage/storageAccounts/blobServices/containers/write"]
+  }
+}
+
+resource "azurerm_role_assignment" "batch" {
+  for_each = toset([for grant in local.grants : grant.role if grant.action == "delete"])
+
+  scope              = azurerm_storage_container.store.id
+  role_definition_id = azurerm_role_definition.batch.role_definition_resource_id
+  principal_id       = azurerm_user_assigned_identity.this[each.key].principal_id
+  principal_type     = "ServicePrincipal"
+}

@@ -21,6 +21,14 @@ locals {
   location       = data.azurerm_kubernetes_cluster.this.location
 }
 
+# This is only a warning, because the address does not reveal the tier.
+check "event_hubs" {
+  assert {
+    condition     = !strcontains(var.kafka.bootstrap, "servicebus.windows.net")
+    error_message = "AutomatosX needs messages of 4 MB. Event Hubs allows them only in a Dedicated cluster, which is untested."
+  }
+}
+
 module "common" {
   source = "../common"
 

@@ -3,7 +3,8 @@ output "values" {
   value       = module.common.values
   # Pods would only wait for what is not there yet.
   depends_on = [
-    azurerm_federated_identity_credential.this, azurerm_role_assignment.change, azurerm_role_assignment.read,
+    azurerm_federated_identity_credential.this, azurerm_role_assignment.batch, azurerm_role_assignment.change,
+    azurerm_role_assignment.read,
   ]
 }
 

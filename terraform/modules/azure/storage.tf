@@ -35,12 +35,23 @@ resource "azurerm_storage_account" "store" {
       days = var.keep_deleted_days
     }
   }
+
+  # Unlike S3 and Cloud Storage, Azure deletes an account or a container even if it holds data. A new name, resource group
+  # or region replaces the account, and so can a change of `replication`. A management lock in this module would not
+  # help, because Terraform would remove the lock first. docs/guides/deploy/azure.md explains how to delete the account.
+  lifecycle {
+    prevent_destroy = true
+  }
 }
 
 resource "azurerm_storage_container" "store" {
   name                  = "store"
   storage_account_id    = azurerm_storage_account.store.id
   container_access_type = "private"
+
+  lifecycle {
+    prevent_destroy = true
+  }
 }
 
 resource "azurerm_storage_management_policy" "store" {

@@ -57,7 +57,10 @@ variable "storage_account" {
 }
 
 variable "replication" {
-  description = "How often Azure keeps each object: in three zones (ZRS), or in one where a region has no more (LRS)."
+  description = <<-EOT
+    Redundancy of the storage account: ZRS, or LRS in a region without zones, or their geo-redundant forms GZRS and GRS.
+    To add or remove zone redundancy later, convert the account in Azure first. Otherwise, Terraform rejects the plan.
+  EOT
   type        = string
   default     = "ZRS"
 
@@ -84,8 +87,8 @@ variable "keep_deleted_days" {
 variable "kafka" {
   description = <<-EOT
     How Kafka is reached: the output `kafka` of modules/confluent, or a Kafka of yours. Its password goes into the
-    Kubernetes secret NAME-kafka, under `password`. With an empty `sasl` there is none. Event Hubs does not work: it
-    takes messages up to 1 MB, and the change stream has some of 4 MB.
+    Kubernetes secret NAME-kafka, under `password`. With an empty `sasl` there is none. Kafka must accept messages
+    of 4 MB, which rules out all tiers of Event Hubs except Dedicated.
   EOT
   type = object({
     bootstrap = string
@@ -95,10 +98,6 @@ variable "kafka" {
   })
 
   validation {
-    condition     = !strcontains(var.kafka.bootstrap, "servicebus.windows.net")
-    error_message = "Event Hubs takes messages up to 1 MB, and the change stream has some of 4 MB."
-  }
-  validation {
     condition = contains(
       ["", "plain", "scram-sha-256", "scram-sha-512", "oauthbearer"], try(var.kafka.sasl, "")
     )
@@ -107,7 +106,7 @@ variable "kafka" {
 }
 
 variable "etcd_endpoints" {
-  description = "Addresses of etcd. The default is the one that modules/helm installs beside the release."
+  description = "Addresses of etcd. With the default, modules/helm installs etcd and switches the pods to its HTTPS address."
   type        = list(string)
   default     = ["http://automatosx-etcd:2379"]
 

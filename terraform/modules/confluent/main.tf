@@ -1,4 +1,4 @@
-# Kafka in Confluent Cloud, for clouds that have no Kafka of their own which takes messages of 4 MB.
+# Kafka in Confluent Cloud, as an alternative to the Kafka service of a cloud.
 
 resource "confluent_kafka_cluster" "this" {
   display_name = var.name

@@ -1,7 +1,7 @@
 output "kafka" {
   description = "How Kafka is reached: `kafka` of modules/azure, or `existing_kafka` of the other clouds."
   value = {
-    bootstrap = element(split("://", confluent_kafka_cluster.this.bootstrap_endpoint), -1)
+    bootstrap = replace(confluent_kafka_cluster.this.bootstrap_endpoint, "/^.*:[/][/]/", "")
     tls       = true
     sasl      = "plain"
     username  = confluent_api_key.this["pods"].id

@@ -2,14 +2,28 @@
 
 locals {
   create = var.kafka == null ? 0 : 1
+
+  # Google assigns the address. Providers up to 7.45 lack the attribute, and would reject a direct reference to it.
+  reported_address = one([for cluster in google_managed_kafka_cluster.this : lookup(cluster, "bootstrap_address", "")])
+  # Only older clusters have an address in this format.
+  legacy_address = "bootstrap.${var.name}.${var.region}.managedkafka.${var.project}.cloud.goog"
+
   kafka = var.kafka == null ? var.existing_kafka : {
-    bootstrap = join(".", [
-      "bootstrap", google_managed_kafka_cluster.this[0].cluster_id, var.region, "managedkafka", var.project,
-      "cloud.goog:9092",
+    bootstrap = "${coalesce(var.kafka.bootstrap_address, local.reported_address, local.legacy_address)}:9092"
+    tls       = true
+    sasl      = "plain"
+    username  = google_service_account.kafka[0].email
+  }
+}
+
+# This is only a warning, because installations with a legacy address still work.
+check "kafka_address" {
+  assert {
+    condition = var.kafka == null ? true : can(coalesce(var.kafka.bootstrap_address, local.reported_address))
+    error_message = join(" ", [
+      "This Google provider does not report Kafka's address, so the pods get ${local.legacy_address}, which newer",
+      "clusters do not have. Run `terraform init -upgrade`, or set kafka.bootstrap_address.",
     ])
-    tls      = true
-    sasl     = "plain"
-    username = google_service_account.kafka[0].email
   }
 }
 

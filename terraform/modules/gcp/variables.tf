@@ -77,7 +77,7 @@ variable "keep_deleted_days" {
 }
 
 variable "force_destroy" {
-  description = "Whether `terraform destroy` may delete a bucket that has objects."
+  description = "Allow Terraform to delete the bucket with all its objects. Apply this setting before you destroy or replace the bucket."
   type        = bool
   default     = false
 }
@@ -101,12 +101,14 @@ variable "kms_key" {
 variable "kafka" {
   description = <<-EOT
     Kafka to create in Managed Service for Apache Kafka. `subnet` is one that the GKE cluster reaches, in the region, as
-    in projects/PROJECT/regions/REGION/subnetworks/SUBNET. Disks grow by themselves.
+    in projects/PROJECT/regions/REGION/subnetworks/SUBNET. `bootstrap_address` is the cluster's host name, without a
+    port. Set it only if your Google provider is too old to report it.
   EOT
   type = object({
-    subnet    = string
-    vcpus     = optional(number, 3)
-    memory_gb = optional(number, 12)
+    subnet            = string
+    vcpus             = optional(number, 3)
+    memory_gb         = optional(number, 12)
+    bootstrap_address = optional(string)
   })
   default = null
 
@@ -122,6 +124,10 @@ variable "kafka" {
       false,
     )
     error_message = "Kafka has at least 3 vCPUs, and 1 to 8 GB of memory for each."
+  }
+  validation {
+    condition     = try(!strcontains(var.kafka.bootstrap_address, ":"), true)
+    error_message = "kafka.bootstrap_address must be a host name without a port."
   }
 }
 
@@ -151,7 +157,7 @@ variable "existing_kafka" {
 }
 
 variable "etcd_endpoints" {
-  description = "Addresses of etcd. The default is the one that modules/helm installs beside the release."
+  description = "Addresses of etcd. With the default, modules/helm installs etcd and switches the pods to its HTTPS address."
   type        = list(string)
   default     = ["http://automatosx-etcd:2379"]
 

@@ -4,7 +4,7 @@ terraform {
   required_providers {
     google = {
       source  = "hashicorp/google"
-      version = "~> 7.20"
+      version = ">= 7.20, < 9.0"
     }
     random = {
       source  = "hashicorp/random"

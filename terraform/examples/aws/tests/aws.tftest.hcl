@@ -1,18 +1,14 @@
-mock_provider "random" {}
 mock_provider "helm" {}
 mock_provider "kubernetes" {}
 
+mock_provider "random" {
+  mock_resource "random_string" {
+    defaults = { result = "x7k2p9" }
+  }
+}
+
 mock_provider "aws" {
-  mock_resource "aws_msk_cluster" {
-    defaults = { bootstrap_brokers_sasl_scram = "b-1.example.org:9096,b-2.example.org:9096" }
-  }
-  mock_data "aws_eks_cluster" {
-    defaults = {
-      endpoint              = "https://eks.example.org"
-      certificate_authority = [{ data = "Y2VydGlmaWNhdGU=" }]
-      vpc_config            = [{ vpc_id = "vpc-1", cluster_security_group_id = "sg-1" }]
-    }
-  }
+  source = "../../modules/aws/tests/mocks"
 }
 
 run "ends_in_a_search_page" {

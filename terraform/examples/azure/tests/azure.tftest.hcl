@@ -1,6 +1,11 @@
-mock_provider "random" {}
 mock_provider "helm" {}
 mock_provider "kubernetes" {}
+
+mock_provider "random" {
+  mock_resource "random_string" {
+    defaults = { result = "x7k2p9" }
+  }
+}
 
 mock_provider "confluent" {
   mock_resource "confluent_kafka_cluster" {
@@ -9,29 +14,43 @@ mock_provider "confluent" {
 }
 
 mock_provider "azurerm" {
-  mock_data "azurerm_kubernetes_cluster" {
-    defaults = {
-      location            = "westeurope"
-      oidc_issuer_enabled = true
-      kube_config = [{
-        host                   = "https://aks.example.org"
-        cluster_ca_certificate = "YQ=="
-        client_certificate     = "YQ=="
-        client_key             = "YQ=="
-      }]
-    }
-  }
+  source = "../../modules/azure/tests/mocks"
+}
+
+variables {
+  aks_cluster           = "prod"
+  resource_group        = "shop"
+  confluent_environment = "env-abc123"
+  sign_in               = "keys"
 }
 
 run "ends_in_a_search_page" {
-  variables {
-    aks_cluster           = "prod"
-    resource_group        = "shop"
-    confluent_environment = "env-abc123"
-    sign_in               = "keys"
-  }
   assert {
     condition     = strcontains(output.search_page, "port-forward service/automatosx")
     error_message = "Nobody would find it: ${output.search_page}"
+  }
+}
+
+run "cluster_without_entra_id_uses_the_certificate" {
+  assert {
+    condition     = local.kubernetes.client_certificate == "a" && local.kubernetes.exec == null
+    error_message = "Terraform could not sign in to the cluster."
+  }
+}
+
+run "cluster_with_entra_id_uses_kubelogin" {
+  override_data {
+    target = data.azurerm_kubernetes_cluster.this
+    values = {
+      location                                         = "westeurope"
+      azure_active_directory_role_based_access_control = [{ azure_rbac_enabled = true }]
+      kube_config = [{
+        host = "https://aks.example.org", cluster_ca_certificate = "YQ==", client_certificate = "", client_key = ""
+      }]
+    }
+  }
+  assert {
+    condition     = local.kubernetes.client_certificate == null && local.kubernetes.exec.command == "kubelogin"
+    error_message = "Terraform could not sign in to the cluster."
   }
 }

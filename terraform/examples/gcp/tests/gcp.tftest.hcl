@@ -1,11 +1,14 @@
-mock_provider "random" {}
 mock_provider "helm" {}
 mock_provider "kubernetes" {}
 
-mock_provider "google" {
-  mock_data "google_container_cluster" {
-    defaults = { endpoint = "gke.example.org", master_auth = [{ cluster_ca_certificate = "Y2VydGlmaWNhdGU=" }] }
+mock_provider "random" {
+  mock_resource "random_string" {
+    defaults = { result = "x7k2p9" }
   }
+}
+
+mock_provider "google" {
+  source = "../../modules/gcp/tests/mocks"
 }
 
 run "ends_in_a_search_page" {
@@ -14,6 +17,8 @@ run "ends_in_a_search_page" {
     region      = "europe-west3"
     gke_cluster = "prod"
     sign_in     = "oidc"
+
+    kafka_bootstrap_address = "bootstrap-a1.b2.europe-west3.managedkafka.s.cloud.goog"
     extra_values = [<<-END
       config:
         access: {url: "https://search.example.org"}

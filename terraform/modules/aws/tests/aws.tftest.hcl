@@ -1,21 +1,7 @@
 mock_provider "random" {}
 
 mock_provider "aws" {
-  mock_data "aws_region" {
-    defaults = { region = "eu-central-1" }
-  }
-  mock_data "aws_eks_cluster" {
-    defaults = { vpc_config = [{ vpc_id = "vpc-1", cluster_security_group_id = "sg-cluster" }] }
-  }
-  mock_resource "aws_s3_bucket" {
-    defaults = { arn = "arn:aws:s3:::code", bucket = "code" }
-  }
-  mock_resource "aws_iam_role" {
-    defaults = { arn = "arn:aws:iam::123456789012:role/of-a-pod" }
-  }
-  mock_resource "aws_msk_cluster" {
-    defaults = { bootstrap_brokers_sasl_scram = "b-1.example.org:9096" }
-  }
+  source = "./tests/mocks"
 }
 
 variables {
@@ -96,10 +82,44 @@ run "each_role_has_its_own_rights" {
 
 run "life_cycle_rules_spare_current_objects" {
   assert {
-    condition = (
-      alltrue([for when in flatten(aws_s3_bucket_lifecycle_configuration.store.rule[*].expiration) : when.days == null])
-    )
+    # The mock reports 0 if `days` is not set.
+    condition = alltrue([
+      for when in flatten(aws_s3_bucket_lifecycle_configuration.store.rule[*].expiration) :
+      coalesce(when.days, 0) == 0 && when.date == null
+    ])
     error_message = "A segment is needed until it is merged, however old it is."
+  }
+}
+
+run "bucket_with_objects_is_kept_by_default" {
+  assert {
+    condition     = aws_s3_bucket.store.force_destroy == false
+    error_message = "Terraform would empty and delete the bucket."
+  }
+}
+
+run "larger_volume_of_existing_cluster_warns" {
+  command = plan
+  variables {
+    kafka = { subnet_ids = ["subnet-a", "subnet-b", "subnet-c"], volume_gb = 700 }
+  }
+  expect_failures = [check.kafka_volume]
+}
+
+run "equal_volume_sizes_turn_autoscaling_off" {
+  variables {
+    kafka = { subnet_ids = ["subnet-a", "subnet-b", "subnet-c"], max_volume_gb = 100 }
+  }
+  assert {
+    condition     = length(aws_appautoscaling_target.volume) + length(aws_appautoscaling_policy.volume) == 0
+    error_message = "The apply would fail in a region without storage autoscaling."
+  }
+}
+
+run "volumes_grow_by_default" {
+  assert {
+    condition     = aws_appautoscaling_target.volume[0].max_capacity == 1000 && length(aws_appautoscaling_policy.volume) == 1
+    error_message = "Kafka's disks would not grow."
   }
 }
 

@@ -5,12 +5,7 @@ mock_provider "random" {
 }
 
 mock_provider "azurerm" {
-  mock_data "azurerm_kubernetes_cluster" {
-    defaults = { location = "westeurope", oidc_issuer_enabled = true, oidc_issuer_url = "https://issuer.example.org/" }
-  }
-  mock_resource "azurerm_user_assigned_identity" {
-    defaults = { client_id = "11111111-2222-3333-4444-555555555555" }
-  }
+  source = "./tests/mocks"
 }
 
 variables {
@@ -67,6 +62,35 @@ run "each_role_has_its_own_rights" {
   }
 }
 
+run "every_role_can_send_blob_batches" {
+  assert {
+    condition = (
+      join(" ", azurerm_role_definition.batch.permissions[0].actions) ==
+      "Microsoft.Storage/storageAccounts/blobServices/containers/write"
+    )
+    error_message = "Azure would reject every deletion."
+  }
+  assert {
+    condition = alltrue([
+      for role, identity in azurerm_user_assigned_identity.this : (
+        azurerm_role_assignment.batch[role].principal_id == identity.principal_id &&
+        azurerm_role_assignment.batch[role].role_definition_id == azurerm_role_definition.batch.role_definition_resource_id &&
+        azurerm_role_assignment.batch[role].scope == azurerm_storage_container.store.id &&
+        azurerm_role_assignment.batch[role].condition == null
+      )
+    ])
+    error_message = "Each role needs an unconditional assignment on the container."
+  }
+}
+
+run "event_hubs_warns" {
+  command = plan
+  variables {
+    kafka = { bootstrap = "shop.servicebus.windows.net:9093" }
+  }
+  expect_failures = [check.event_hubs]
+}
+
 run "life_cycle_rules_spare_current_blobs" {
   assert {
     condition     = length(flatten(azurerm_storage_management_policy.store.rule[*].actions[*].base_blob)) == 0
@@ -88,7 +112,7 @@ run "refuses_bad_input" {
   variables {
     storage_account = "Code-Search"
     replication     = "three"
-    kafka           = { bootstrap = "shop.servicebus.windows.net:9093" }
+    kafka           = { bootstrap = "kafka.example.org:9092", sasl = "gssapi" }
   }
   expect_failures = [var.storage_account, var.replication, var.kafka]
 }

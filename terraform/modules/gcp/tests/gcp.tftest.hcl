@@ -5,18 +5,16 @@ mock_provider "random" {
 }
 
 mock_provider "google" {
-  mock_data "google_project" {
-    defaults = { number = "42" }
-  }
-  mock_resource "google_service_account" {
-    defaults = { email = "automatosx-kafka@shop-prod.iam.gserviceaccount.com" }
-  }
+  source = "./tests/mocks"
 }
 
 variables {
   project = "shop-prod"
   region  = "europe-west3"
-  kafka   = { subnet = "projects/shop-prod/regions/europe-west3/subnetworks/gke" }
+  kafka = {
+    subnet            = "projects/shop-prod/regions/europe-west3/subnetworks/gke"
+    bootstrap_address = "bootstrap-a1.b2.europe-west3.managedkafka.s.cloud.goog"
+  }
 }
 
 run "values_are_complete" {
@@ -26,7 +24,7 @@ run "values_are_complete" {
   }
   assert {
     condition = jsonencode(output.values.config.changes) == jsonencode({
-      bootstrap = "bootstrap.automatosx.europe-west3.managedkafka.shop-prod.cloud.goog:9092"
+      bootstrap = "bootstrap-a1.b2.europe-west3.managedkafka.s.cloud.goog:9092"
       sasl      = "plain"
       tls       = true
       username  = "automatosx-kafka@shop-prod.iam.gserviceaccount.com"
@@ -83,10 +81,49 @@ run "life_cycle_rules_spare_live_objects" {
   assert {
     condition = alltrue([
       for rule in google_storage_bucket.store.lifecycle_rule :
-      rule.action[0].type != "Delete" || rule.condition[0].with_state == "ARCHIVED"
+      one(rule.action).type != "Delete" || one(rule.condition).with_state == "ARCHIVED"
     ])
     error_message = "A segment is needed until it is merged, however old it is."
   }
+}
+
+run "bucket_with_objects_is_kept_by_default" {
+  assert {
+    condition     = google_storage_bucket.store.force_destroy == false
+    error_message = "Terraform would empty and delete the bucket."
+  }
+}
+
+run "unreported_address_warns_and_stays_in_the_legacy_format" {
+  variables {
+    kafka = { subnet = "projects/shop-prod/regions/europe-west3/subnetworks/gke" }
+  }
+  assert {
+    condition = (
+      output.values.config.changes.bootstrap == "bootstrap.automatosx.europe-west3.managedkafka.shop-prod.cloud.goog:9092"
+    )
+    error_message = "Existing installations would get the address ${output.values.config.changes.bootstrap}."
+  }
+  expect_failures = [check.kafka_address]
+}
+
+run "existing_kafka_creates_no_cluster" {
+  variables {
+    kafka          = null
+    existing_kafka = { bootstrap = "kafka:9092" }
+  }
+  assert {
+    condition     = length(google_managed_kafka_cluster.this) == 0 && output.values.config.changes.bootstrap == "kafka:9092"
+    error_message = "Kafka is ${jsonencode(output.values.config.changes)}."
+  }
+}
+
+run "address_with_a_port_is_rejected" {
+  command = plan
+  variables {
+    kafka = { subnet = "projects/shop-prod/regions/europe-west3/subnetworks/gke", bootstrap_address = "kafka:9092" }
+  }
+  expect_failures = [var.kafka]
 }
 
 run "refuses_bad_input" {
