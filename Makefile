@@ -33,7 +33,7 @@ endif
 PLANTED := tests/planted/build.sh $(if $(RELEASE),--release) && $(TARGET)/planted/simulate
 
 .DEFAULT_GOAL := help
-.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint reference docs deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-scale bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint reference docs deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-terraform test-rights watch watch-down pictures lighthouse bench bench-server bench-scale bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -140,6 +140,11 @@ reproducible: ## Build the last commit twice from scratch, and compare the image
 
 test-alerts: build ## Trigger each alert, follow its runbook, and check that every panel has data (needs root)
 	AX_BIN=$(abspath $(AX)) tests/watch/drill.sh
+
+test-terraform: ## Test the Terraform modules against the real provider schemas, and their etcd chart with a real etcd
+	tests/kubernetes/install.sh chart
+	tests/terraform/terraform.sh
+	tests/terraform/etcd.sh
 
 test-rights: build ## Run a cluster in which each role has only the permissions that the AWS module grants it
 	AX_BIN=$(abspath $(AX)) tests/terraform/rights.sh

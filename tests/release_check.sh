@@ -16,7 +16,7 @@ check_image() { tests/image/image.sh "$AX_BIN"; }
 check_packages() { tests/image/package.sh "$AX_BIN"; }
 check_docs() { make docs && tests/browser/run.sh site "${CARGO_TARGET_DIR:-target}/site"; }
 check_guides() { tests/plugins/guides.sh "$AX_BIN"; }
-check_terraform() { tests/kubernetes/install.sh chart && tests/terraform/terraform.sh; }
+check_terraform() { tests/kubernetes/install.sh chart && tests/terraform/terraform.sh && tests/terraform/etcd.sh; }
 check_chart() { tests/kubernetes/chart.sh; }
 
 # One bug for each kind of invariant, chosen because most seeds find them. `make planted` runs all.

@@ -35,8 +35,8 @@ for role in coordinator indexer ingest query; do
     create-user --access "$role" --secret "$role-secret" --role user >/dev/null
 done
 export TF_DATA_DIR=$work/data
-terraform -chdir="$root/terraform/modules/aws" get >/dev/null
-terraform -chdir="$root/terraform/modules/aws" test -json -verbose >"$work/applied"
+terraform -chdir="$root/terraform/examples/aws" get >/dev/null
+terraform -chdir="$root/terraform/examples/aws" test -json -verbose >"$work/applied"
 put() {
   curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 --user root:root-secret --header 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
     --upload-file "$2" "$s3/code$1"

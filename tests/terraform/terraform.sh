@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Checks the Terraform modules and examples without a network: format, types, and their own tests with mocked clouds.
+# Checks the format of the Terraform modules and examples, and validates and tests them against the real provider schemas.
 #   tests/terraform/terraform.sh [FOLDER below terraform/]...
-# A stub that knows the schemas in schemas/ stands in for each provider. It is built with Go once, in a few seconds.
-# Without Terraform or Go there is nothing to check with: the script says so and passes.
+# Every provider is mocked, so nothing contacts a cloud. providers.sh installs the tools. If one is missing, the script
+# prints a line that starts with `skipped:`.
 set -euo pipefail
 source "$(dirname "$0")/providers.sh"
 cd "$here/../../terraform"
@@ -39,15 +39,48 @@ render() {
   done <"$mine/releases"
 }
 
+# A provider that a test file does not mock would try to reach a real cloud or cluster.
+require_mocks() {
+  local name file
+  quiet terraform -chdir="$1" providers -no-color
+  for name in $(sed -n 's|.*provider\[.*/\([a-z]*\)\].*|\1|p' "$mine/log" | sort -u); do
+    while read -r file; do
+      grep -q "^mock_provider \"$name\"" "$file" || fail "$file does not mock the provider $name"
+    done < <(find "$1" -name '*.tftest.hcl')
+  done
+}
+
+# The oldest supported Terraform applies `prevent_destroy` to the cleanup after a test, so that error is expected.
+test_with_oldest() {
+  "$oldest/bin/terraform" -chdir="$1" test -no-color >"$mine/log" 2>&1 && return
+  grep -q ' passed, 0 failed' "$mine/log" && grep '^Error: ' "$mine/log" | sort -u |
+    cmp -s - <(echo 'Error: Instance cannot be destroyed') && return
+  cat "$mine/log" >&2
+  fail "the tests of $1 fail with Terraform $oldest_version"
+}
+
+test_azure_replacement() {
+  local resource
+  ! terraform -chdir=modules/azure test -no-color -test-directory=tests/replacement >"$mine/log" 2>&1 ||
+    fail 'Terraform would replace the storage account'
+  for resource in azurerm_storage_account.store azurerm_storage_container.store; do
+    tr '\n' ' ' <"$mine/log" | grep -q "Resource $resource has lifecycle.prevent_destroy" ||
+      { cat "$mine/log" >&2; fail "$resource is not protected from replacement"; }
+  done
+}
+
 check() {
   local folder=$1 mine=$work/$1
   mkdir -p "$mine"
   export TF_DATA_DIR=$mine/data   # nothing is written into the clone
   quiet terraform -chdir="$folder" get
+  quiet terraform -chdir="$folder" validate -no-color
+  require_mocks "$folder"
   if [ ! -d "$folder/tests" ]; then
-    quiet terraform -chdir="$folder" validate -no-color
+    :
   elif [[ $folder == modules/* ]]; then
     quiet terraform -chdir="$folder" test -no-color
+    [ -z "$oldest" ] || test_with_oldest "$folder"
   elif ! terraform -chdir="$folder" test -json -verbose >"$mine/log"; then
     quiet terraform -chdir="$folder" test -no-color   # again, for people
   elif command -v helm >/dev/null; then
@@ -55,13 +88,24 @@ check() {
   else
     echo "skipped: the charts of $folder, without helm"
   fi
+  case $folder in
+    modules/azure) test_azure_replacement ;;
+    modules/gcp)
+      TF_CLI_CONFIG_FILE=$work/google.tfrc quiet terraform -chdir="$folder" test -no-color -test-directory=tests/reported_address
+      ;;
+  esac
   echo "terraform/$folder: good"
 }
 
+oldest_version=1.9.8
+oldest=$(conda_directory "terraform=$oldest_version") || echo "skipped: Terraform $oldest_version, which could not be installed"
+cli_config hashicorp/google >"$work/google.tfrc"
+
 [ $# -gt 0 ] || set -- modules/* examples/*
-at_once=2
 for folder in "$@"; do
-  [ "$(jobs -rp | wc -l)" -lt $at_once ] || wait -n
-  check "$folder" &
+  check "${folder%/}"
 done
-while [ -n "$(jobs -p)" ]; do wait -n; done
+
+echo "Real providers: ${providers[*]}. Not checked against a real schema, because conda-forge lacks it:"
+echo "  - azurerm 5, which the Azure module requires"
+echo "  - confluent, and the Google provider's bootstrap_address; the hand-written schemas in tests/terraform/schemas stand in"
