@@ -3,10 +3,16 @@
 use super::{bad_url, http};
 use crate::{StoreConfig, StoreError};
 use object_store::{
+    RetryConfig,
     client::HttpRequest,
     gcp::{GoogleCloudStorage, GoogleCloudStorageBuilder},
     path::Path,
 };
+use std::time::Duration;
+
+/// Cloud Storage allows one write or deletion per second to a name, and answers faster ones with
+/// 429. With this minimum delay, the five retries of a request outlast that second.
+const SHORTEST_RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// Connection settings for a Google Cloud Storage bucket.
 #[derive(Debug, Clone)]
@@ -42,12 +48,18 @@ impl GoogleConfig {
         .with_bucket_name(&self.bucket)
         .with_client_options(http::options(config, endpoint))
         .with_http_connector(http::Deadlines::new(config, ends_upload))
-        .with_retry(http::retries(config));
+        .with_retry(retries(config));
         if let Some(endpoint) = endpoint {
             builder = builder.with_base_url(endpoint);
         }
         builder.build().map_err(|e| bad_url(e.to_string()))
     }
+}
+
+fn retries(config: &StoreConfig) -> RetryConfig {
+    let mut retries = http::retries(config);
+    retries.backoff.init_backoff = SHORTEST_RETRY_DELAY;
+    retries
 }
 
 /// Checks for `POST /name?uploadId=…`, which completes a multipart upload, as in S3.
