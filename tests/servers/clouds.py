@@ -5,6 +5,8 @@ What was taken from their documentation:
 
 - Google: `x-goog-if-generation-match: 0` creates only; otherwise 412. Uploads in parts as with S3.
   https://cloud.google.com/storage/docs/xml-api/overview
+- Google: a name can be written or deleted once per second. Faster requests might get 429. Here they always do, even if
+  their condition would fail, which is the worst case. https://cloud.google.com/storage/quotas
 - Azure: `If-None-Match: *` creates only; otherwise 409. A blob may be put together from blocks.
   https://learn.microsoft.com/rest/api/storageservices/blob-service-rest-api
 
@@ -43,7 +45,8 @@ class Store:
     """Objects by their path, the bucket included."""
 
     def __init__(self) -> None:
-        self.lock = threading.Lock()
+        self.lock = threading.RLock()
+        self.changed: dict[str, float] = {}
         self.objects: dict[str, Object] = {}
         self.parts: dict[tuple[str, str], bytes] = {}
         self.generation = 0
@@ -54,8 +57,17 @@ class Store:
             if creates and name in self.objects:
                 return None
             self.generation += 1
+            self.changed[name] = time.monotonic()
             self.objects[name] = Object(data, self.generation, time.time())
             return self.objects[name]
+
+    def remove(self, name: str) -> bool:
+        """Deletes an object. Returns whether it existed."""
+        with self.lock:
+            if self.objects.pop(name, None) is None:
+                return False
+            self.changed[name] = time.monotonic()
+            return True
 
     def names(self, bucket: str, prefix: str, after: str) -> list[str]:
         with self.lock:
@@ -116,11 +128,6 @@ class Cloud(BaseHTTPRequestHandler):
         body = found.data[start:end]
         return self.answer(206, body, about | {"Content-Range": f"bytes {start}-{end - 1}/{size}"})
 
-    def delete(self) -> None:
-        with STORE.lock:
-            found = STORE.objects.pop(self.name, None)
-        self.answer(204 if found else 404)
-
     def page(self, prefix: str, after: str, delimiter: str, most: int) -> tuple[list[str], list[str], str]:
         """Names and folders below a prefix, and where the next page begins, if there is one."""
         names: list[str] = []
@@ -171,13 +178,24 @@ class Google(Cloud):
             f"<LastModified>{modified}</LastModified><ETag>{escape(found.tag)}</ETag></Contents>"
         )
 
+    def throttled(self) -> bool:
+        """Answers 429 if the name changed within the last second. Hold the lock until the change is made."""
+        last = STORE.changed.get(self.name)
+        if last is None or time.monotonic() - last >= 1:
+            return False
+        self.answer(429, b"<Error><Code>SlowDown</Code></Error>")
+        return True
+
     def do_PUT(self) -> None:
         self.locate()
         data = self.read()
         if "uploadId" in self.query:
             STORE.parts[self.query["uploadId"], self.query["partNumber"]] = data
             return self.answer(200, headers={"ETag": f'"{hashlib.md5(data).hexdigest()}"'})
-        found = STORE.put(self.name, data, self.headers.get("x-goog-if-generation-match") == "0")
+        with STORE.lock:
+            if self.throttled():
+                return None
+            found = STORE.put(self.name, data, self.headers.get("x-goog-if-generation-match") == "0")
         if found is None:
             return self.answer(412, b"<Error><Code>PreconditionFailed</Code></Error>")
         return self.answer(200, headers=self.about(found))
@@ -191,8 +209,11 @@ class Google(Cloud):
             return self.answer(200, f"<InitiateMultipartUploadResult>{result}</InitiateMultipartUploadResult>".encode())
         upload = self.query["uploadId"]
         numbers = re.findall(r"<PartNumber>(\d+)</PartNumber>", body)
-        data = b"".join(STORE.parts.pop((upload, number)) for number in numbers)
-        found = STORE.put(self.name, data, self.headers.get("x-goog-if-generation-match") == "0")
+        with STORE.lock:
+            if self.throttled():
+                return None
+            data = b"".join(STORE.parts.pop((upload, number)) for number in numbers)
+            found = STORE.put(self.name, data, self.headers.get("x-goog-if-generation-match") == "0")
         if found is None:
             return self.answer(412)
         result = f"<ETag>{escape(found.tag)}</ETag>"
@@ -203,7 +224,11 @@ class Google(Cloud):
         self.locate()
         if "uploadId" in self.query:
             return self.answer(204)
-        return self.delete()
+        with STORE.lock:
+            if self.throttled():
+                return None
+            existed = STORE.remove(self.name)
+        return self.answer(204 if existed else 404)
 
 
 class Azure(Cloud):
@@ -258,8 +283,7 @@ class Azure(Cloud):
         batch = re.findall(rb"Content-ID: (\d+)\r\n.*?\r\nDELETE /*(\S+) HTTP", self.read(), re.DOTALL)
         answers = ""
         for number, address in batch:
-            with STORE.lock:
-                found = STORE.objects.pop(unquote(address.decode()), None)
+            found = STORE.remove(unquote(address.decode()))
             status = "202 Accepted" if found else "404 The specified blob does not exist."
             answers += f"--batch\r\nContent-Type: application/http\r\nContent-ID: {number.decode()}\r\n\r\n"
             answers += f"HTTP/1.1 {status}\r\nx-ms-version: 2023-11-03\r\n\r\n"
@@ -268,9 +292,7 @@ class Azure(Cloud):
 
     def do_DELETE(self) -> None:
         self.locate()
-        with STORE.lock:
-            found = STORE.objects.pop(self.name, None)
-        self.answer(202 if found else 404)
+        self.answer(202 if STORE.remove(self.name) else 404)
 
 
 if __name__ == "__main__":

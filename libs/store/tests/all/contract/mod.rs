@@ -1,5 +1,7 @@
 //! What every back end promises, on each of them: memory, a directory, S3, and doubles of two clouds over HTTP. What happens
 //! when they break the promise is in `faults.rs` and `crashes.rs`.
+//!
+//! `make test-integrations` also runs these tests against MinIO, SeaweedFS and Azurite, in the module `external`.
 
 mod answers;
 mod collecting;
@@ -11,6 +13,7 @@ mod outages;
 mod places;
 mod probing;
 mod segments;
+mod throttling;
 mod writers;
 
 /// Runs each function named on each back end, as a test of its own.
@@ -35,6 +38,11 @@ macro_rules! on_every_back_end {
         mod azure {
             $(#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
             async fn $name() { super::$module::$name(super::places::azure().await).await })*
+        }
+        mod external {
+            $(#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+            #[ignore = "run by `make test-integrations`, which starts the server"]
+            async fn $name() { super::$module::$name(super::places::external()).await })*
         }
     };
 }

@@ -7,6 +7,7 @@ use ax_store::{
 use object_store::{ObjectStoreExt, memory::InMemory};
 use std::{sync::Arc, time::Duration};
 use tempfile::TempDir;
+use uuid::Uuid;
 
 /// A store, with what keeps it alive.
 pub struct Place {
@@ -76,7 +77,8 @@ pub async fn google() -> Place {
         ..GoogleConfig::new("bucket")
     };
     let place = cloud(Backend::Google(google), server);
-    Place { _dir: Some(dir), ..place }
+    // In each round, the losers are throttled for a second.
+    Place { rounds: 4, _dir: Some(dir), ..place }
 }
 
 pub async fn azure() -> Place {
@@ -89,6 +91,26 @@ pub async fn azure() -> Place {
         ..AzureConfig::new("container")
     };
     cloud(Backend::Azure(azure), server)
+}
+
+/// A new prefix on the server that `tests/integrations/store.sh` has started.
+pub fn external() -> Place {
+    let variable = |name: &str| std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set"));
+    let url = format!("{}/{}", variable("TEST_STORE_URL"), Uuid::new_v4());
+    let endpoint = Some(variable("TEST_STORE_ENDPOINT"));
+    let user = Some(variable("TEST_STORE_USER"));
+    let secret = Some(Secret(variable("TEST_STORE_SECRET")));
+    let backend = match url.parse::<Backend>().unwrap() {
+        Backend::S3(s3) => {
+            Backend::S3(S3Config { endpoint, access_key: user, secret_key: secret, ..s3 })
+        }
+        Backend::Azure(azure) => {
+            Backend::Azure(AzureConfig { endpoint, account: user, access_key: secret, ..azure })
+        }
+        Backend::Directory(_) | Backend::Google(_) => panic!("{url} is not an S3 or Azure URL"),
+    };
+    let store = Store::open(&StoreConfig::new(backend)).unwrap();
+    Place { store, rounds: 10, server: None, _cloud: None, _dir: None }
 }
 
 fn cloud(backend: Backend, server: CloudStore) -> Place {

@@ -62,7 +62,7 @@ fn judge_race(outcomes: &[Outcome]) -> Arc<Link> {
 }
 
 pub async fn the_greatest_epoch_wins_the_take_over(place: Place) {
-    for round in 0..place.rounds / 20 {
+    for round in 0..place.rounds.div_ceil(20) {
         let racers = (1..=8).map(|racer| {
             let (store, epoch) = (place.store.clone(), round * 8 + racer);
             let name = format!("racer-{racer}");
