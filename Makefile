@@ -33,7 +33,7 @@ endif
 PLANTED := tests/planted/build.sh $(if $(RELEASE),--release) && $(TARGET)/planted/simulate
 
 .DEFAULT_GOAL := help
-.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint reference docs deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-terraform test-rights watch watch-down pictures lighthouse bench bench-server bench-scale bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint reference docs deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-terraform test-rights test-integrations watch watch-down pictures lighthouse bench bench-server bench-scale bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -148,6 +148,9 @@ test-terraform: ## Test the Terraform modules against the real provider schemas,
 
 test-rights: build ## Run a cluster in which each role has only the permissions that the AWS module grants it
 	AX_BIN=$(abspath $(AX)) tests/terraform/rights.sh
+
+test-integrations: $(if $(AX_BIN),,build) ## Test against real stores, Keycloak, Gitea and Terraform providers; PARTS="minio gitea ..." selects a subset
+	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/integrations/run.sh $(PARTS)
 
 test-kubernetes: build ## Install the chart on real Kubernetes, upgrade it under load and kill pods (needs root; takes minutes)
 	AX_BIN=$(abspath $(AX)) tests/kubernetes/cluster.sh

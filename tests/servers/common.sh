@@ -12,6 +12,10 @@ versitygw_go=1.25      # the oldest Go that builds it
 cargo_deny_version=0.19.0
 mdbook_version=0.5.2
 gitea_version=1.25.5
+minio_version=2025.01.20.14.49.07
+seaweedfs_version=4.18
+azurite_version=3.35.0
+keycloak_version=26.4.7
 terraform_version=1.15.5
 
 servers_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -22,6 +26,10 @@ versitygw=$cache/versitygw-$versitygw_version/versitygw
 cargo_deny=$cache/cargo-deny-$cargo_deny_version/bin/cargo-deny
 mdbook=$cache/mdbook-$mdbook_version/bin/mdbook
 gitea=$cache/gitea-$gitea_version/bin/gitea
+minio=$cache/minio-$minio_version/bin/minio
+weed=$cache/seaweedfs-$seaweedfs_version/bin/weed
+azurite=$cache/azurite-$azurite_version
+keycloak=$cache/keycloak-$keycloak_version
 linters=$cache/linters-$ruff_version-$mypy_version
 git_servers=$cache/git-servers-1   # sshd and lighttpd, unpacked
 

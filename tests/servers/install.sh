@@ -2,6 +2,7 @@
 # Installs what building and testing need and this machine lacks, and says what and how long.
 #
 #   install.sh [build|browser|headless|linters|deny|mdbook|gitea|etcd|kafka|s3|clouds|sshd|https|haproxy|network|tools|perf|all]... (all when nothing is named)
+#   install.sh [minio|seaweedfs|azurite|keycloak]...   (for `make test-integrations`; not part of `all`)
 #
 # Idempotent, and quick when nothing is missing. Debian packages need root or sudo; the rest goes to
 # ${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx} and needs neither.
@@ -184,10 +185,44 @@ install_mdbook() {
   rm -rf "$cache/target-mdbook"
 }
 
-# The code host of two tutorials, which are skipped without it.
+# The code host of two tutorials and an integration test, which are skipped without it.
 install_gitea() {
   has gitea || [ -x "$gitea" ] || from_conda "${gitea%/bin/*}" "gitea=$gitea_version" ||
     say "cannot install Gitea; install micromamba, or put gitea on the PATH"
+}
+
+install_minio() {
+  [ -x "$minio" ] || from_conda "${minio%/bin/*}" "minio-server=$minio_version" || die 'cannot install MinIO; it needs micromamba'
+}
+
+install_seaweedfs() {
+  [ -x "$weed" ] || from_conda "${weed%/bin/*}" "seaweedfs=$seaweedfs_version" || die 'cannot install SeaweedFS; it needs micromamba'
+}
+
+install_azurite() {
+  [ ! -d "$azurite" ] || return 0
+  has npm || packages '40 s' nodejs npm
+  say "downloading Azurite $azurite_version with npm (about 1 min) to $azurite"
+  rm -rf "$azurite.part"
+  npm install --silent --no-audit --no-fund --no-update-notifier --ignore-scripts --prefix "$azurite.part" "azurite@$azurite_version"
+  mv "$azurite.part" "$azurite"
+}
+
+# Keycloak's build step runs once here, so that each start can skip it.
+install_keycloak() {
+  has java || packages '40 s' default-jre-headless
+  [ ! -d "$keycloak" ] || return 0
+  has mvn || packages '30 s' maven
+  say "downloading and preparing Keycloak $keycloak_version (about 1 min, 160 MB) in $keycloak"
+  local part=$keycloak.part
+  rm -rf "$part"
+  mkdir -p "$part"
+  mvn -q -B -f "$servers_dir/kafka/pom.xml" "-Dkafka.version=$kafka_version" dependency:copy \
+    "-Dartifact=org.keycloak:keycloak-quarkus-dist:$keycloak_version:tar.gz" "-DoutputDirectory=$part"
+  tar -xzf "$part"/*.tar.gz -C "$part" --strip-components=1
+  rm "$part"/*.tar.gz
+  JAVA_OPTS_APPEND='-XX:TieredStopAtLevel=1' "$part/bin/kc.sh" build --db=dev-mem >&2
+  mv "$part" "$keycloak"
 }
 
 mkdir -p "$cache"
@@ -198,7 +233,8 @@ flock 9
 for what in "$@"; do
   case $what in
     build | browser | headless | linters | deny | mdbook | gitea | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
+    minio | seaweedfs | azurite | keycloak) "install_$what" 9>&- ;;
     all) for each in build tools perf etcd haproxy git_servers clouds kafka kafka_archive s3; do "install_$each" 9>&-; done ;;
-    *) die "unknown: $what; known: build browser headless linters deny mdbook gitea etcd kafka s3 clouds sshd https haproxy network tools perf all" ;;
+    *) die "unknown: $what; known: build browser headless linters deny mdbook gitea etcd kafka s3 clouds sshd https haproxy network tools perf minio seaweedfs azurite keycloak all" ;;
   esac
 done
