@@ -59,6 +59,8 @@ certificates:
   changes: {existingSecret: "", ca: ca.crt, certificate: "", key: ""}
   # -- etcd
   coordination: {existingSecret: "", ca: ca.crt, certificate: "", key: ""}
+  # -- The object store. Pods trust this CA in addition to the system CAs, also for other servers
+  store: {existingSecret: "", ca: ca.crt}
   # -- Git servers that host remote repositories
   ingest: {existingSecret: "", ca: ca.crt}
   # -- The identity provider for `signIn: oidc`, and `codeHosts`
@@ -101,15 +103,24 @@ gitCredentials:
 service:
   type: ClusterIP
   port: 80
+  # -- Defaults to `https` if an ingress or gateway routes to pods with `certificates.query`, unless `type` is `LoadBalancer`
+  appProtocol: ""
+  # -- CIDR ranges that may connect to a `LoadBalancer`. Empty allows everyone
+  loadBalancerSourceRanges: []
   annotations: {}
 
 ingress:
   enabled: false
   className: ""
+  # -- `traefik`, `alb` or `ingress-nginx`. Adds the controller's settings for health checks, large requests and HTTPS to the
+  # pods. See docs/guides/deploy/kubernetes.md
+  controller: ""
   annotations: {}
   # -- For example, `search.example.org`
   host: ""
-  # -- Name of the Secret with the certificate for `host`
+  # -- Additional host names with the same routes
+  extraHosts: []
+  # -- Name of the Secret with the certificate for `host` and `extraHosts`
   tlsSecret: ""
 
 # -- A Gateway API HTTPRoute.
@@ -119,6 +130,11 @@ gateway:
   parentRefs: []
   hostnames: []
   annotations: {}
+  # -- A BackendTLSPolicy, which makes the gateway use HTTPS for pods with `certificates.query`. Requires Gateway API 1.4.
+  backendTLS:
+    enabled: false
+    # -- Name of a ConfigMap with the CA certificate in `ca.crt`. If empty, the gateway uses its system CAs
+    caConfigMap: ""
 
 # -- Denies all traffic that is not allowed here, if the cluster's network enforces policies.
 networkPolicy:
@@ -139,6 +155,8 @@ metrics:
   serviceMonitor:
     enabled: false
     interval: 15s
+    # -- Must not exceed `interval`. If empty, the default of Prometheus applies
+    scrapeTimeout: ""
     # -- Labels that your Prometheus selects on, often `release: …`
     labels: {}
   # -- Alerts for the Prometheus operator. They cover all namespaces: enable them in only one release per Prometheus.
@@ -151,7 +169,8 @@ metrics:
     labels: {grafana_dashboard: "1"}
     annotations: {}
 
-# -- Settings for all pods. A role's settings of the same name override them, except that lists are concatenated.
+# -- Settings for the pods of all roles. A role's settings of the same name override them, except that lists are
+# concatenated. `hookPods` lists the settings that also apply to the repositories job and the test.
 pods:
   labels: {}
   annotations: {}
@@ -159,6 +178,11 @@ pods:
   nodeSelector: {}
   tolerations: []
   affinity: {}
+  runtimeClassName: ""
+  hostAliases: []
+  dnsConfig: {}
+  # -- `lifecycle` of the `ax` container
+  lifecycle: {}
   # -- `labelSelector` defaults to the pods of the same role
   topologySpreadConstraints:
     - {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway}
@@ -183,6 +207,11 @@ pods:
     allowPrivilegeEscalation: false
     readOnlyRootFilesystem: true
     capabilities: {drop: [ALL]}
+
+# -- Overrides for the pods of the repositories job and of `helm test`: `labels`, `annotations`, `priorityClassName`,
+# `affinity`, `env`, `volumes` and `volumeMounts`. From `pods`, they inherit labels, annotations, security contexts, DNS
+# settings, the priority and runtime classes, and node selection, but no requests to inject a sidecar.
+hookPods: {}
 
 # -- The pod for `mode: standalone`. Also accepts all `pods` settings.
 standalone:
@@ -218,8 +247,10 @@ query:
     cpu: 70
     # -- `behavior` of the autoscaler
     behavior: {}
+  # -- For every role, `minAvailable` replaces `maxUnavailable` if you set it
   podDisruptionBudget: {enabled: true, maxUnavailable: 1}
-  # -- Needs only read access to the bucket. Use annotations such as `eks.amazonaws.com/role-arn` to attach a cloud role
+  # -- Reads the bucket, creates plugins and repaired segments in it, and deletes quarantined changes. Use annotations such as
+  # `eks.amazonaws.com/role-arn` to attach a cloud role
   serviceAccount: {create: true, name: "", annotations: {}}
 
 # -- Indexers turn changes into segments. Also accepts all `pods` settings.
@@ -230,6 +261,8 @@ indexer:
     # -- Use an ephemeral volume with the pod's lifetime, instead of the node's disk
     enabled: false
     size: 50Gi
+    # -- Without a volume, request `size` as `ephemeral-storage`, so that the pod is scheduled on a node with enough disk
+    reserve: false
     storageClass: ""
   resources:
     requests: {cpu: "1", memory: 1Gi}

@@ -47,6 +47,7 @@ query:
   autoscaling: {enabled: true, minReplicas: 3, maxReplicas: 12}
   serviceAccount: {annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/code-search-query"}}
 indexer:
+  persistence: {reserve: true}   # each indexer requests 50Gi of its node's disk
   autoscaling: {enabled: true, maxReplicas: 8, prometheus: "http://prometheus.monitoring:9090"}
   serviceAccount: {annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/code-search-indexer"}}
 ingest:
@@ -55,7 +56,7 @@ ingest:
 coordinator:
   serviceAccount: {annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/code-search-coordinator"}}
 
-ingress: {enabled: true, className: nginx, host: search.example.org, tlsSecret: search-example-org}
+ingress: {enabled: true, className: traefik, controller: traefik, host: search.example.org, tlsSecret: search-example-org}
 
 networkPolicy:
   monitoring: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]

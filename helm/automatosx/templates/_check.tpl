@@ -26,8 +26,26 @@
 {{- fail (printf "\n\nmode: cluster needs config.%s.%s: %s\nSee examples/cluster.yaml in the chart for a complete example.\n" $section $key $what) }}
 {{- end }}
 {{- end }}
+{{- range $role := list "query" "indexer" }}
+{{- with (index $.Values $role).autoscaling }}
+{{- if and .enabled (gt (int .minReplicas) (int .maxReplicas)) }}
+{{- fail (printf "\n\n%s.autoscaling.minReplicas is %d, which exceeds maxReplicas, %d\n" $role (int .minReplicas) (int .maxReplicas)) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- include "automatosx.checkSignIn" . }}
+{{- if and .Values.ingress.enabled .Values.ingress.extraHosts (not .Values.ingress.host) }}
+{{- fail "\n\ningress.extraHosts needs ingress.host\n" }}
+{{- end }}
+{{- if .Values.gateway.enabled }}
+{{- if not .Values.gateway.parentRefs }}
+{{- fail "\n\ngateway.enabled needs gateway.parentRefs: the gateways to attach to, such as [{name: public}]\n" }}
+{{- end }}
+{{- if and (.Values.gateway.backendTLS).enabled (not .Values.certificates.query.existingSecret) }}
+{{- fail "\n\ngateway.backendTLS needs certificates.query: without a certificate, the pods serve plain HTTP\n" }}
+{{- end }}
+{{- end }}
 {{- $policy := .Values.networkPolicy }}
 {{- if and $policy.enabled (not $policy.monitoring) (or .Values.metrics.serviceMonitor.enabled .Values.metrics.annotations) }}
 {{- if $policy.clients }}

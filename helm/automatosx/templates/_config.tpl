@@ -72,9 +72,9 @@ coordination:
 {{- end }}
 {{- end }}
 
-{{/* Configuration keys for the files in `certificates`. The CA of `query` is only for clients. */}}
+{{/* Configuration keys for the files in `certificates`. The CAs of `query` and `store` are set by variables instead. */}}
 {{- define "automatosx.certificateConfig" -}}
-{{- range $section, $given := .Values.certificates }}
+{{- range $section, $given := omit .Values.certificates "store" }}
 {{- if $given.existingSecret }}
 {{ $section }}:
   {{- range $key, $name := dict "ca_file" $given.ca "certificate_file" $given.certificate "key_file" $given.key }}
@@ -92,7 +92,11 @@ coordination:
       (include "automatosx.certificateConfig" . | fromYaml) (deepCopy .Values.config) }}
 {{- with $all.access }}{{ if or .url .hosts }}
 {{- /* With either setting, nodes reject all other host names, and the chart's jobs use the service's name. */}}
-{{- $_ := set . "hosts" (append (.hosts | default list) (include "automatosx.host" $) | uniq) }}
+{{- $hosts := append (.hosts | default list) (include "automatosx.host" $) }}
+{{- if $.Values.ingress.enabled }}
+{{- range $.Values.ingress.extraHosts }}{{ if not (hasPrefix "*" .) }}{{ $hosts = append $hosts . }}{{ end }}{{ end }}
+{{- end }}
+{{- $_ := set . "hosts" (uniq $hosts) }}
 {{- end }}{{ end }}
 {{- range $name, $key := .Values.keys }}
 {{- if not $.Values.adminToken.enabled }}{{ fail "keys needs adminToken.enabled; otherwise everyone has full write access" }}{{ end }}

@@ -29,13 +29,14 @@ missing Secret fails its connection, not the pod.
 {{- end }}{{ end }}
 {{- end }}
 
-{{/* The ports in the connections' URLs, each preceded by a comma. */}}
-{{- define "automatosx.connectionPorts" -}}
-{{- $ports := list }}
+{{/* The non-standard ports in the URLs of connections and declared repositories, each preceded by a comma. */}}
+{{- define "automatosx.remotePorts" -}}
+{{- $urls := list }}
 {{- range $given := .Values.connections }}{{ if $given }}
-{{- range append ($given.urls | default list) ($given.url | default "") }}
-{{- $ports = append $ports (regexFind "://[^/]+" . | regexFind ":[0-9]+$" | trimPrefix ":") }}
-{{- end }}
+{{- $urls = append (concat $urls ($given.urls | default list)) ($given.url | default "") }}
 {{- end }}{{ end }}
+{{- range .Values.repositories }}{{ $urls = append $urls .source }}{{ end }}
+{{- $ports := list }}
+{{- range $urls }}{{ $ports = append $ports (regexFind "://[^/]+" . | regexFind ":[0-9]+$" | trimPrefix ":") }}{{ end }}
 {{- range without (uniq $ports) "" "443" "22" "80" "9418" }}, {port: {{ . }}}{{ end }}
 {{- end }}

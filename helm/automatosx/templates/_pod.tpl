@@ -7,7 +7,7 @@ context and role.
 {{- define "automatosx.settings" -}}
 {{- $root := index . 0 }}{{ $common := $root.Values.pods }}{{ $own := index $root.Values (index . 1) }}
 {{- $all := mergeOverwrite (deepCopy $common) (deepCopy $own) }}
-{{- range $name := list "env" "envFrom" "volumes" "volumeMounts" "initContainers" "containers" "tolerations" }}
+{{- range $name := list "env" "envFrom" "volumes" "volumeMounts" "initContainers" "containers" "tolerations" "hostAliases" }}
 {{- $_ := set $all $name (concat (get $common $name | default list) (get $own $name | default list)) }}
 {{- end }}
 {{- toYaml $all }}
@@ -47,7 +47,18 @@ context and role.
 {{- define "automatosx.probe" -}}
 {{- $get := dict "path" .path "port" "http" }}
 {{- if eq .scheme "https" }}{{ $_ := set $get "scheme" "HTTPS" }}{{ end }}
-{{- merge (dict "httpGet" $get) (.over | default dict | deepCopy) .defaults | toYaml }}
+{{- $probe := merge (.over | default dict | deepCopy) (dict "httpGet" $get) .defaults }}
+{{- if or $probe.exec $probe.tcpSocket $probe.grpc }}{{ $_ := unset $probe "httpGet" }}{{ end }}
+{{- toYaml $probe }}
+{{- end }}
+
+{{/* The fields of a pod spec that roles and hooks share. Takes the pod's settings. */}}
+{{- define "automatosx.placement" -}}
+{{- range $name, $value := pick . "priorityClassName" "runtimeClassName" "nodeSelector" "tolerations" "affinity" "hostAliases" "dnsConfig" }}
+{{- with $value }}
+{{ toYaml (dict $name .) }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{/* A role's pod template. Takes a list of context and role. */}}
@@ -63,6 +74,13 @@ context and role.
 {{- $metricsApart := and $answers (include "automatosx.signIn" $root) }}
 {{- $votes := and (eq $role "coordinator") (include "automatosx.quorum" $root) }}
 {{- $scheme := ternary (include "automatosx.scheme" $root) "http" $answers }}
+{{- $trusted := list }}
+{{- if and (eq $scheme "https") $values.certificates.query.ca }}{{ $trusted = append $trusted "/etc/automatosx/certificates/query" }}{{ end }}
+{{- if ($values.certificates.store).existingSecret }}{{ $trusted = append $trusted "/etc/automatosx/certificates/store" }}{{ end }}
+{{- $resources := $own.resources | default dict }}
+{{- if and $own.persistence.reserve (not $own.persistence.enabled) (not $own.persistence.existingClaim) }}
+{{- $resources = merge $resources (dict "requests" (dict "ephemeral-storage" $own.persistence.size)) }}
+{{- end }}
 {{- $host := include "automatosx.host" $root -}}
 metadata:
   labels:
@@ -94,7 +112,8 @@ spec:
   enableServiceLinks: false
   {{- if eq $scheme "https" }}
   {{- /* `kubectl exec … ax` connects to its own pod, ready or not, using the name in the certificate. */}}
-  hostAliases: [{ip: {{ ternary "::1" "127.0.0.1" $values.ipv6 | quote }}, hostnames: [{{ $host }}]}]
+  {{- $alias := dict "ip" (ternary "::1" "127.0.0.1" $values.ipv6) "hostnames" (list $host) }}
+  {{- $_ := set $own "hostAliases" (prepend ($own.hostAliases | default list) $alias) }}
   {{- end }}
   {{- with $own.securityContext }}
   securityContext: {{- toYaml . | nindent 4 }}
@@ -106,18 +125,7 @@ spec:
     {{- end }}
   {{- end }}
   terminationGracePeriodSeconds: {{ ternary (include "automatosx.grace" $root | int) 30 $answers }}
-  {{- with $own.priorityClassName }}
-  priorityClassName: {{ . }}
-  {{- end }}
-  {{- with $own.nodeSelector }}
-  nodeSelector: {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with $own.tolerations }}
-  tolerations: {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with $own.affinity }}
-  affinity: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- with include "automatosx.placement" $own | trim }}{{ . | nindent 2 }}{{ end }}
   {{- if and $own.topologySpreadConstraints (ne $role "standalone") }}
   topologySpreadConstraints:
     {{- range $own.topologySpreadConstraints }}
@@ -153,11 +161,11 @@ spec:
         {{- end }}
         {{- if eq $scheme "https" }}
         - {name: AX_SERVER, value: "https://{{ $host }}:7080"}
-        {{- if $values.certificates.query.ca }}
+        {{- end }}
+        {{- with $trusted }}
         {{- /* Setting only one of these variables would replace the system CAs. */}}
         - {name: SSL_CERT_FILE, value: /etc/ssl/certs/ca-certificates.crt}
-        - {name: SSL_CERT_DIR, value: /etc/automatosx/certificates/query}
-        {{- end }}
+        - {name: SSL_CERT_DIR, value: {{ join ":" . | quote }}}
         {{- end }}
         {{- with include "automatosx.secretEnv" . | trim }}{{ . | nindent 8 }}{{ end }}
         {{- with $own.env }}{{ toYaml . | nindent 8 }}{{ end }}
@@ -196,7 +204,10 @@ spec:
       {{- with $own.containerSecurityContext }}
       securityContext: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $own.resources }}
+      {{- with $own.lifecycle }}
+      lifecycle: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with $resources }}
       resources: {{- toYaml . | nindent 8 }}
       {{- end }}
       volumeMounts:
@@ -227,7 +238,12 @@ spec:
     {{- range $section, $given := $values.certificates }}
     {{- if $given.existingSecret }}
     - name: certificates-{{ $section }}
-      secret: {secretName: {{ $given.existingSecret }}}
+      secret:
+        secretName: {{ $given.existingSecret }}
+        {{- if eq $section "store" }}
+        {{- /* Every file in this directory is trusted, and the Secret may also contain the server's private key. */}}
+        items: [{key: {{ $given.ca | default "ca.crt" | quote }}, path: ca.crt}]
+        {{- end }}
     {{- end }}
     {{- end }}
     {{- with $codeHosts }}

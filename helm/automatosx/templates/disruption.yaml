@@ -10,7 +10,11 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels: {{- include "automatosx.labels" (list $ $role) | nindent 4 }}
 spec:
+  {{- if hasKey . "minAvailable" }}
+  minAvailable: {{ .minAvailable }}
+  {{- else }}
   maxUnavailable: {{ .maxUnavailable }}
+  {{- end }}
   {{- /* No indexer is ready while Kafka or the object store is down. Allow nodes to be drained anyway. */}}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:

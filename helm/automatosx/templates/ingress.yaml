@@ -1,35 +1,37 @@
 {{- $name := include "automatosx.fullname" . }}
-{{- $hooks := ternary (printf "%s-ingest" $name) $name (eq .Values.mode "cluster") }}
+{{- $hooks := include "automatosx.webhookService" . }}
 {{- $webhooks := .Values.secrets.ingest.webhook_secret }}
+{{- $certificate := .Values.certificates.query }}
+{{- $controller := include "automatosx.controller" . }}
 {{- with .Values.ingress }}
 {{- if .enabled }}
+{{- $annotations := mergeOverwrite (include "automatosx.ingressAnnotations" $ | fromYaml) (.annotations | default dict) }}
+{{- /* ingress-nginx has one backend protocol per Ingress, and webhooks use plain HTTP. */}}
+{{- $split := and $webhooks $certificate.existingSecret (eq $controller "ingress-nginx") }}
 ---
-apiVersion: networking.k8s.io/v1
-kind: Ingress
+{{ include "automatosx.ingress" (dict "root" $ "name" $name "annotations" $annotations "tlsSecret" .tlsSecret
+      "search" true "webhooks" (and $webhooks (not $split))) }}
+{{- if $split }}
+---
+{{- /* The certificate of the first Ingress applies to the whole host. cert-manager lets only one Ingress own it. */}}
+{{ include "automatosx.ingress" (dict "root" $ "name" (printf "%s-webhooks" $name) "webhooks" true
+      "annotations" (set $annotations "nginx.ingress.kubernetes.io/backend-protocol" "HTTP")) }}
+{{- end }}
+{{- if and $certificate.existingSecret (eq $controller "traefik") }}
+---
+{{- /* By default, Traefik expects a certificate for the pod's IP address. */}}
+apiVersion: traefik.io/v1alpha1
+kind: ServersTransport
 metadata:
   name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
   labels: {{- include "automatosx.labels" (list $ "search") | nindent 4 }}
-  {{- with .annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
 spec:
-  {{- with .className }}
-  ingressClassName: {{ . }}
+  serverName: {{ include "automatosx.host" $ }}
+  {{- if $certificate.ca }}
+  rootCAsSecrets: [{{ $certificate.existingSecret | quote }}]
   {{- end }}
-  {{- with .tlsSecret }}
-  tls: [{secretName: {{ . }}, hosts: [{{ required "ingress.tlsSecret needs ingress.host" $.Values.ingress.host }}]}]
-  {{- end }}
-  rules:
-    - http:
-        paths:
-          {{- if $webhooks }}
-          - {path: /webhooks/, pathType: Prefix, backend: {service: {name: {{ $hooks }}, port: {number: 7083}}}}
-          {{- end }}
-          - {path: /, pathType: Prefix, backend: {service: {name: {{ $name }}, port: {name: http}}}}
-      {{- with .host }}
-      host: {{ . | quote }}
-      {{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- with .Values.gateway }}
@@ -56,5 +58,23 @@ spec:
     {{- end }}
     - matches: [{path: {type: PathPrefix, value: /}}]
       backendRefs: [{name: {{ $name }}, port: {{ $.Values.service.port }}}]
+{{- if (.backendTLS).enabled }}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: BackendTLSPolicy
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace }}
+  labels: {{- include "automatosx.labels" (list $ "search") | nindent 4 }}
+spec:
+  targetRefs: [{group: "", kind: Service, name: {{ $name }}, sectionName: http}]
+  validation:
+    hostname: {{ include "automatosx.host" $ }}
+    {{- with .backendTLS.caConfigMap }}
+    caCertificateRefs: [{group: "", kind: ConfigMap, name: {{ quote . }}}]
+    {{- else }}
+    wellKnownCACertificates: System
+    {{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

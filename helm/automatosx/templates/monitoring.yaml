@@ -19,6 +19,9 @@ spec:
     - port: http
       path: /metrics
       interval: {{ $metrics.serviceMonitor.interval }}
+      {{- with $metrics.serviceMonitor.scrapeTimeout }}
+      scrapeTimeout: {{ . }}
+      {{- end }}
       relabelings:
         - {sourceLabels: [__meta_kubernetes_service_label_app_kubernetes_io_component], targetLabel: role}
         {{- if include "automatosx.signIn" . }}
@@ -27,6 +30,9 @@ spec:
     - port: metrics
       path: /metrics
       interval: {{ $metrics.serviceMonitor.interval }}
+      {{- with $metrics.serviceMonitor.scrapeTimeout }}
+      scrapeTimeout: {{ . }}
+      {{- end }}
       relabelings:
         - {sourceLabels: [__meta_kubernetes_service_label_app_kubernetes_io_component], targetLabel: role}
         {{- else if eq (include "automatosx.scheme" .) "https" }}

@@ -16,7 +16,7 @@
 {{- $monitoring := $policy.monitoring | default (list (ternary $everywhere $own (empty (or $policy.clients $signIn)))) }}
 {{- $ports := list }}
 {{- range splitList "," (dig "changes" "bootstrap" "" $config) }}
-{{- if . }}{{ $ports = append $ports (include "automatosx.portOf" (trim . | trimPrefix "/") | int) }}{{ end }}
+{{- with trim . }}{{ $ports = append $ports (regexFind ":[0-9]+/?$" . | trimAll ":/" | default "9092" | int) }}{{ end }}
 {{- end }}
 {{- range dig "coordination" "endpoints" list $config }}
 {{- $ports = append $ports (include "automatosx.portOf" . | int) }}
@@ -98,14 +98,16 @@ spec:
       to: [{podSelector: {matchLabels: {{ include "automatosx.selector" (list $ $role) | fromYaml | toJson }}}}]
     {{- end }}
     {{- if $reads }}
-    {{- /* Remote repositories, at user-supplied addresses. The cloud's metadata service is always excluded. */}}
-    - ports: [{port: 443}, {port: 22}, {port: 80}, {port: 9418}{{ include "automatosx.connectionPorts" $ }}]
+    {{- /* Remote repositories, at user-supplied addresses. The cloud's metadata service is always excluded. Some
+           network plugins do not match pods with `ipBlock`. */}}
+    - ports: [{port: 443}, {port: 22}, {port: 80}, {port: 9418}{{ include "automatosx.remotePorts" $ }}]
       to:
         - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}
         - ipBlock: {cidr: "::/0", except: ["fe80::/10", "fd00:ec2::/32"]}
+        - namespaceSelector: {}
     {{- end }}
     {{- with and (eq $role $front) (include "automatosx.signInPorts" $) }}
-    {{- /* The identity provider and the code hosts. Some network plugins do not match pods with `ipBlock`. */}}
+    {{- /* The identity provider and the code hosts. */}}
     - ports: {{ . }}
       to:
         - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}
@@ -118,6 +120,11 @@ spec:
       to:
         {{- range list "169.254.169.254" "169.254.169.252" "169.254.170.2" "169.254.170.23" }}
         - ipBlock: {cidr: {{ . }}/32}
+        {{- end }}
+        {{- if $.Values.ipv6 }}
+        {{- /* EKS Pod Identity, and the EC2 instance metadata service. */}}
+        - ipBlock: {cidr: "fd00:ec2::23/128"}
+        - ipBlock: {cidr: "fd00:ec2::254/128"}
         {{- end }}
     {{- end }}
     {{- with $policy.egress }}{{ toYaml . | nindent 4 }}{{ end }}

@@ -36,7 +36,7 @@ spec:
   activeDeadlineSeconds: {{ .Values.repositoriesJob.activeDeadlineSeconds }}
   template:
     metadata:
-      labels: {{- include "automatosx.labels" (list . "repositories") | nindent 8 }}
+      {{- include "automatosx.hookMetadata" (dict "root" . "component" "repositories") | nindent 6 }}
     spec:
       {{- include "automatosx.client" (dict "root" . "args" (list "repos" "apply" "/etc/automatosx/repositories/repositories.toml")
             "configMap" $name) | nindent 6 }}

@@ -1,5 +1,12 @@
 {{- $front := include "automatosx.front" . }}
 {{- $webhooks := .Values.secrets.ingest.webhook_secret }}
+{{- $controller := include "automatosx.controller" . }}
+{{- $protocol := .Values.service.appProtocol }}
+{{- /* On a load balancer, `appProtocol` makes Azure replace its TCP probe with a request for `/`, which requires sign-in. */}}
+{{- if and .Values.certificates.query.existingSecret (or .Values.ingress.enabled .Values.gateway.enabled)
+      (ne .Values.service.type "LoadBalancer") }}
+{{- $protocol = $protocol | default "https" }}
+{{- end }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,17 +14,37 @@ metadata:
   namespace: {{ .Release.Namespace }}
   {{- /* In cluster mode, each pod's metrics are scraped through its role's service. */}}
   labels: {{- include "automatosx.labels" (list . (ternary "search" $front (eq $front "query"))) | nindent 4 }}
-  {{- with .Values.service.annotations }}
+  {{- with mergeOverwrite (include "automatosx.serviceAnnotations" . | fromYaml) (.Values.service.annotations | default dict) }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  {{- with .Values.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
   selector: {{- include "automatosx.selector" (list . $front) | nindent 4 }}
   ports:
-    - {name: http, port: {{ .Values.service.port }}, targetPort: http}
+    - {name: http, port: {{ .Values.service.port }}, targetPort: http{{ with $protocol }}, appProtocol: {{ quote . }}{{ end }}}
     {{- if and $webhooks (eq $front "standalone") }}
     - {name: webhooks, port: 7083, targetPort: webhooks}
     {{- end }}
+{{- if and $webhooks $controller (eq $front "standalone") }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "automatosx.webhookService" . }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "automatosx.labels" (list . "webhooks") | nindent 4 }}
+  {{- if eq $controller "alb" }}
+  {{- /* `ax serve` has no health route on this port. */}}
+  annotations: {alb.ingress.kubernetes.io/success-codes: "200,404"}
+  {{- end }}
+spec:
+  selector: {{- include "automatosx.selector" (list . $front) | nindent 4 }}
+  ports:
+    - {name: webhooks, port: 7083, targetPort: webhooks}
+{{- end }}
 {{- if and (eq $front "standalone") (include "automatosx.signIn" .) }}
 ---
 {{- /* This port is unauthenticated, so it is not on the service above, which may be a load balancer. */}}

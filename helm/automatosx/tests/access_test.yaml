@@ -79,11 +79,18 @@ tests:
 
   - it: has a service for the metrics of one pod, apart from that for people
     template: services.yaml
+    documentSelector: {path: metadata.name, value: automatosx-metrics}
     set: {mode: standalone, service.type: LoadBalancer}
     asserts:
-      - {documentIndex: 0, notContains: {path: spec.ports, content: {port: 7087}, any: true}}
-      - {documentIndex: 1, isSubset: {path: spec, content: {clusterIP: None, ports: [{name: metrics, port: 7087, targetPort: metrics}]}}}
-      - {documentIndex: 1, equal: {path: 'metadata.labels["app.kubernetes.io/component"]', value: standalone}}
+      - isSubset: {path: spec, content: {clusterIP: None, ports: [{name: metrics, port: 7087, targetPort: metrics}]}}
+      - equal: {path: 'metadata.labels["app.kubernetes.io/component"]', value: standalone}
+
+  - it: keeps the metrics port off the load balancer
+    template: services.yaml
+    documentSelector: {path: metadata.name, value: automatosx}
+    set: {mode: standalone, service.type: LoadBalancer}
+    asserts:
+      - notContains: {path: spec.ports, content: {port: 7087}, any: true}
 
   - it: has query nodes scraped at that port alone, without TLS
     template: monitoring.yaml

@@ -54,3 +54,34 @@ tests:
       - equal:
           path: spec.ingress[0].from
           value: [{podSelector: {matchLabels: {app.kubernetes.io/name: automatosx, app.kubernetes.io/instance: RELEASE-NAME}}}]
+
+  - it: opens Kafka's default port for a broker without a port
+    documentSelector: {path: metadata.name, value: RELEASE-NAME-automatosx-indexer}
+    set: {mode: cluster, config.changes.bootstrap: "kafka-1,SSL://kafka-2:9093"}
+    asserts:
+      - equal: {path: "spec.egress[1].ports", value: [{port: 9092}, {port: 9093}]}
+
+  - it: opens the ports of declared repositories
+    documentSelector: {path: metadata.name, value: RELEASE-NAME-automatosx}
+    set:
+      repositories:
+        - source: https://git.example.org:8443/a
+        - source: ssh://git@git.example.org:7999/b
+        - source: https://git.example.org:443/c
+        - source: git@git.example.org:1234/d # a path, not a port
+    asserts:
+      - equal:
+          path: "spec.egress[1].ports"
+          value: [{port: 443}, {port: 22}, {port: 80}, {port: 9418}, {port: 8443}, {port: 7999}]
+
+  - it: lets ingest reach a git server in the cluster
+    documentSelector: {path: metadata.name, value: RELEASE-NAME-automatosx}
+    asserts:
+      - contains: {path: "spec.egress[1].to", content: {namespaceSelector: {}}}
+
+  - it: opens the IPv6 addresses of credentials in an IPv6 cluster
+    documentSelector: {path: metadata.name, value: RELEASE-NAME-automatosx}
+    set: {ipv6: true, config.store.url: "s3://code-search"}
+    asserts:
+      - contains: {path: "spec.egress[3].to", content: {ipBlock: {cidr: "fd00:ec2::23/128"}}}
+      - contains: {path: "spec.egress[3].to", content: {ipBlock: {cidr: "fd00:ec2::254/128"}}}

@@ -79,3 +79,18 @@ tests:
     asserts:
       - exists: {path: metadata.labels.grafana_dashboard}
       - matchRegex: {path: 'data["automatosx-overview.json"]', pattern: '"uid": "automatosx-overview"'}
+
+  - it: replaces maxUnavailable with minAvailable
+    template: disruption.yaml
+    documentSelector: {path: metadata.name, value: automatosx-query}
+    set: {query.podDisruptionBudget.minAvailable: 50%}
+    asserts:
+      - equal: {path: spec.minAvailable, value: 50%}
+      - notExists: {path: spec.maxUnavailable}
+
+  - it: sets the scrape timeout of every endpoint
+    template: monitoring.yaml
+    set: {signIn: keys, metrics.serviceMonitor: {enabled: true, scrapeTimeout: 5s}}
+    asserts:
+      - equal: {path: "spec.endpoints[0].scrapeTimeout", value: 5s}
+      - equal: {path: "spec.endpoints[1].scrapeTimeout", value: 5s}

@@ -1,11 +1,11 @@
 suite: coordinators without etcd
 release: {name: automatosx, namespace: search}
 values: [../examples/quorum.yaml]
-templates: [workloads.yaml, config.yaml]
+templates: [workloads.yaml, config.yaml, NOTES.txt]
 tests:
   - it: gives each coordinator a name and a volume that last
     template: workloads.yaml
-    documentIndex: 0
+    documentSelector: {path: metadata.name, value: automatosx-coordinator}
     asserts:
       - isKind: {of: StatefulSet}
       - equal: {path: spec.persistentVolumeClaimRetentionPolicy.whenScaled, value: Retain}
@@ -16,7 +16,7 @@ tests:
 
   - it: names them as they advertise themselves
     template: config.yaml
-    documentIndex: 0
+    documentSelector: {path: kind, value: ConfigMap}
     asserts:
       - matchRegex: {path: 'data["ax.toml"]', pattern: '"automatosx-coordinator-2.automatosx-coordinator.search.svc:7086"\]'}
 
@@ -25,3 +25,9 @@ tests:
     set: {coordinator.replicas: 2}
     asserts:
       - failedTemplate: {errorPattern: "coordinator.replicas"}
+
+  - it: accepts an even number of members, and warns
+    set: {coordinator.replicas: 4}
+    asserts:
+      - {template: workloads.yaml, hasDocuments: {count: 4}}
+      - {template: NOTES.txt, matchRegexRaw: {pattern: "a quorum of 4 tolerates no more failures than a quorum of 3"}}

@@ -20,3 +20,29 @@ tests:
     set: {secrets.store.access_key: {existingSecret: bucket}}
     asserts:
       - failedTemplate: {errorPattern: "secrets.store.access_key needs existingSecret and key, or value"}
+
+  - it: accepts the condition of a parent chart
+    set: {enabled: true}
+    asserts:
+      - hasDocuments: {count: 1}
+
+  - it: refuses an autoscaler whose minimum exceeds its maximum
+    values: [../examples/trial.yaml]
+    set: {query.autoscaling: {enabled: true, minReplicas: 9}}
+    asserts:
+      - failedTemplate: {errorPattern: "query.autoscaling.minReplicas is 9, which exceeds maxReplicas, 8"}
+
+  - it: refuses a route without a gateway
+    set: {gateway.enabled: true}
+    asserts:
+      - failedTemplate: {errorPattern: "gateway.enabled needs gateway.parentRefs"}
+
+  - it: refuses HTTPS from a gateway to pods without a certificate
+    set: {gateway: {enabled: true, parentRefs: [{name: public}], backendTLS: {enabled: true}}}
+    asserts:
+      - failedTemplate: {errorPattern: "gateway.backendTLS needs certificates.query"}
+
+  - it: refuses extra hosts without a first host
+    set: {ingress: {enabled: true, extraHosts: [b.example.org]}}
+    asserts:
+      - failedTemplate: {errorPattern: "ingress.extraHosts needs ingress.host"}
