@@ -64,6 +64,9 @@ jobs:
       id-token: write # signatures without a key to keep
       attestations: write # of origin and contents
       artifact-metadata: write # which links them to the image
+    env:
+      # A private repository can store attestations only with GitHub Enterprise Cloud. There, set the variable ATTEST to true.
+      ATTEST: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
@@ -76,36 +79,57 @@ jobs:
           sed -i "s|runbook_url: .*/blob/main/|runbook_url: $GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/|" \
             helm/automatosx/alerts/*.yaml
           helm package helm/automatosx --destination package
-      - name: Push image and chart, and sign them
-        id: push
+      - name: Check the chart before anything is pushed
         env:
           GITHUB_TOKEN: ${{ github.token }}
         run: |
           version=${GITHUB_REF_NAME#v}
           registry=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}
+          printf '%s\n' "VERSION=$version" "REGISTRY=$registry" >>"$GITHUB_ENV"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
+          .github/check_chart.sh package/automatosx-*.tgz "$registry/automatosx:$version" "oci://$registry/charts/automatosx"
 
-          # A registry would let this chart replace that of an earlier release.
-          chart=$registry/charts/automatosx
-          if helm show chart "oci://$chart" --version "$(sed -n 's/^version: *//p' helm/automatosx/Chart.yaml)" >published; then
-            grep -Eqx "appVersion: \"?$version\"?" published || { echo 'raise the version in Chart.yaml'; exit 1; }
-          fi
+      # The files are signed and attested first. If either service is unavailable, the release fails with nothing pushed.
+      - name: Sign the files
+        run: |
+          cd package
+          sha256sum -- * >SHA256SUMS
+          for file in *; do cosign sign-blob --yes --bundle "$file.sigstore.json" "$file"; done
+      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
+        with: {subject-checksums: package/SHA256SUMS}
+      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
+        with:
+          subject-path: |
+            package/*_amd64.deb
+            package/*-amd64.tar.gz
+          sbom-path: package/automatosx-${{ env.VERSION }}-linux-amd64.cdx.json
+      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
+        with:
+          subject-path: |
+            package/*_arm64.deb
+            package/*-arm64.tar.gz
+          sbom-path: package/automatosx-${{ env.VERSION }}-linux-arm64.cdx.json
 
-          image=$registry/automatosx
+      - name: Push image and chart, and sign them
+        id: push
+        run: |
+          image=$REGISTRY/automatosx
+          chart=$REGISTRY/charts/automatosx
           images=()
           for architecture in amd64 arm64; do
             skopeo copy --preserve-digests --digestfile digest \
-              "oci-archive:package/automatosx-$version-$architecture.image.tar" "docker://$image:$version-$architecture"
+              "oci-archive:package/automatosx-$VERSION-$architecture.image.tar" "docker://$image:$VERSION-$architecture"
             images+=("$image@$(cat digest)")
             echo "$architecture-digest=$(cat digest)" >>"$GITHUB_OUTPUT"
           done
           # The version's tag names an index, from which each machine pulls the image for its architecture.
-          docker buildx imagetools create --tag "$image:$version" "${images[@]}"
-          index=sha256:$(skopeo inspect --raw "docker://$image:$version" | sha256sum | cut -d ' ' -f 1)
+          docker buildx imagetools create --tag "$image:$VERSION" "${images[@]}"
+          index=sha256:$(skopeo inspect --raw "docker://$image:$VERSION" | sha256sum | cut -d ' ' -f 1)
           cosign sign --yes --recursive "$image@$index"
-          echo "version=$version" >>"$GITHUB_OUTPUT"
           echo "image=$image" >>"$GITHUB_OUTPUT"
-          helm template package/automatosx-*.tgz | grep -F "image: $image:$version"
           echo "image-digest=$index" >>"$GITHUB_OUTPUT"
 
           helm push package/automatosx-*.tgz "oci://${chart%/*}" 2>&1 | tee pushed
@@ -113,50 +137,33 @@ jobs:
           cosign sign --yes "$chart@$digest"
           echo "chart=$chart" >>"$GITHUB_OUTPUT"
           echo "chart-digest=$digest" >>"$GITHUB_OUTPUT"
-      - name: Sign the files
-        run: |
-          cd package
-          sha256sum -- * >SHA256SUMS
-          for file in *; do cosign sign-blob --yes --bundle "$file.sigstore.json" "$file"; done
-
-      # Where each of them was built, from which commit.
+      # The provenance of the image and the chart, and the SBOM of each image.
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
-        with: {subject-checksums: package/SHA256SUMS}
-      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
         with:
           subject-name: ${{ steps.push.outputs.image }}
           subject-digest: ${{ steps.push.outputs.image-digest }}
           push-to-registry: true
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
         with:
           subject-name: ${{ steps.push.outputs.chart }}
           subject-digest: ${{ steps.push.outputs.chart-digest }}
           push-to-registry: true
-      # What is in them.
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
         with:
           subject-name: ${{ steps.push.outputs.image }}
           subject-digest: ${{ steps.push.outputs.amd64-digest }}
-          sbom-path: package/automatosx-${{ steps.push.outputs.version }}-amd64.image.cdx.json
+          sbom-path: package/automatosx-${{ env.VERSION }}-amd64.image.cdx.json
           push-to-registry: true
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
-        with:
-          subject-path: |
-            package/*_amd64.deb
-            package/*-amd64.tar.gz
-          sbom-path: package/automatosx-${{ steps.push.outputs.version }}-linux-amd64.cdx.json
-      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
         with:
           subject-name: ${{ steps.push.outputs.image }}
           subject-digest: ${{ steps.push.outputs.arm64-digest }}
-          sbom-path: package/automatosx-${{ steps.push.outputs.version }}-arm64.image.cdx.json
+          sbom-path: package/automatosx-${{ env.VERSION }}-arm64.image.cdx.json
           push-to-registry: true
-      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
-        with:
-          subject-path: |
-            package/*_arm64.deb
-            package/*-arm64.tar.gz
-          sbom-path: package/automatosx-${{ steps.push.outputs.version }}-linux-arm64.cdx.json
 
       - name: Publish the release
         env:

@@ -12,9 +12,9 @@ builds=${CARGO_TARGET_DIR:-$root/target}
 ax=${AX_BIN:-$({ find "$builds" -maxdepth 2 -name ax -type f -printf '%T@ %p\n' 2>/dev/null || true; } | sort -rn | sed -n '1s/^[^ ]* //p')}
 # What to render: the defaults, every example, and everything switched on in both modes.
 cases=("" "$chart/examples/trial.yaml" "$chart/examples/cluster.yaml" "$here/values/standalone.yaml" "$here/values/cluster.yaml"
-  "$chart/examples/quorum.yaml" "$chart/examples/proxy.yaml")
+  "$chart/examples/quorum.yaml" "$chart/examples/proxy.yaml" "$here/values/edge.yaml")
 # Kinds that Kubernetes itself does not have, and so no schema of.
-foreign=ServiceMonitor,PrometheusRule,ScaledObject,HTTPRoute
+foreign=ServiceMonitor,PrometheusRule,ScaledObject,HTTPRoute,BackendTLSPolicy
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 
@@ -62,6 +62,19 @@ settings() {
   done
 }
 
+# A parent chart passes its condition, `enabled`, to the schema of this chart.
+subchart() {
+  needs helm || return 0
+  local parent=$work/parent
+  mkdir -p "$parent/charts"
+  cp -r "$chart" "$parent/charts"
+  echo '{apiVersion: v2, name: parent, version: 1.0.0, dependencies: [{name: automatosx, version: "*", condition: automatosx.enabled}]}' \
+    >"$parent/Chart.yaml"
+  helm template test "$parent" --set automatosx.enabled=true | grep -c '^kind: StatefulSet' >/dev/null
+  helm template test "$parent" --set automatosx.enabled=false >"$work/disabled.yaml"
+  ! grep '^kind:' "$work/disabled.yaml" || { echo 'a disabled subchart renders objects'; return 1; }
+}
+
 readme() {
   needs helm-docs || return 0
   diff "$chart/README.md" <(helm-docs --dry-run --sort-values-order file --chart-search-root "$chart" --log-level warning) ||
@@ -78,9 +91,13 @@ release() {
     fi
   done
   ! grep 'helm package.* --version' "$workflows/release.yml" || { echo 'a release overrides the version of the chart'; return 1; }
+  [ "$(grep -c 'uses: actions/attest@' "$workflows/release.yml")" = "$(grep -c "if: env.ATTEST == 'true'" "$workflows/release.yml")" ] ||
+    { echo 'a release attests without checking ATTEST, which fails in a private repository'; return 1; }
+  needs helm || return 0
+  python3 "$here/release.py" "$chart" "$root/.github/check_chart.sh"
 }
 
-for check in lint settings unit_tests manifests readme release; do
+for check in lint settings unit_tests manifests subchart readme release; do
   echo "== $check"
   "$check"
 done
