@@ -120,6 +120,8 @@ ingress:
   host: ""
   # -- Additional host names with the same routes
   extraHosts: []
+  # -- Sub-path, such as `/code`. It defaults to the path of `config.access.url`, and must match it
+  path: ""
   # -- Name of the Secret with the certificate for `host` and `extraHosts`
   tlsSecret: ""
 
@@ -129,6 +131,8 @@ gateway:
   # -- Gateways to attach to, as in `[{name: public, namespace: gateways}]`
   parentRefs: []
   hostnames: []
+  # -- Sub-path, such as `/code`. It defaults to the path of `config.access.url`, and must match it
+  path: ""
   annotations: {}
   # -- A BackendTLSPolicy, which makes the gateway use HTTPS for pods with `certificates.query`. Requires Gateway API 1.4.
   backendTLS:

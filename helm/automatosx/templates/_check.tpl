@@ -38,6 +38,12 @@
 {{- if and .Values.ingress.enabled .Values.ingress.extraHosts (not .Values.ingress.host) }}
 {{- fail "\n\ningress.extraHosts needs ingress.host\n" }}
 {{- end }}
+{{- range $name := list "ingress" "gateway" }}
+{{- $route := get $.Values $name }}
+{{- if and $route.enabled $route.path (ne (trimSuffix "/" ($route.path | default "")) (include "automatosx.basePath" $)) }}
+{{- fail (printf "\n\n%s.path needs config.access.url with the same path, such as https://tools.example.org%s\n" $name $route.path) }}
+{{- end }}
+{{- end }}
 {{- if .Values.gateway.enabled }}
 {{- if not .Values.gateway.parentRefs }}
 {{- fail "\n\ngateway.enabled needs gateway.parentRefs: the gateways to attach to, such as [{name: public}]\n" }}

@@ -16,6 +16,11 @@ its ports. With a controller, `mode: standalone` therefore has a separate servic
 {{- end }}
 {{- end }}
 
+{{/* The path of `config.access.url` without a final slash, such as `/code`, or empty. */}}
+{{- define "automatosx.basePath" -}}
+{{ (dig "access" "url" "" .Values.config | default "" | trim | urlParse).path | trimSuffix "/" }}
+{{- end }}
+
 {{/* The controller's annotations for the Ingress, as YAML. */}}
 {{- define "automatosx.ingressAnnotations" -}}
 {{- $controller := include "automatosx.controller" . }}
@@ -75,7 +80,7 @@ spec:
           - {path: /webhooks/, pathType: Prefix, backend: {service: {name: {{ include "automatosx.webhookService" $root }}, port: {number: 7083}}}}
           {{- end }}
           {{- if $.search }}
-          - {path: /, pathType: Prefix, backend: {service: {name: {{ include "automatosx.fullname" $root }}, port: {name: http}}}}
+          - {path: {{ include "automatosx.basePath" $root | default "/" }}, pathType: Prefix, backend: {service: {name: {{ include "automatosx.fullname" $root }}, port: {name: http}}}}
           {{- end }}
       {{- with . }}
       host: {{ . | quote }}

@@ -3,6 +3,7 @@
 {{- $webhooks := .Values.secrets.ingest.webhook_secret }}
 {{- $certificate := .Values.certificates.query }}
 {{- $controller := include "automatosx.controller" . }}
+{{- $base := include "automatosx.basePath" . }}
 {{- with .Values.ingress }}
 {{- if .enabled }}
 {{- $annotations := mergeOverwrite (include "automatosx.ingressAnnotations" $ | fromYaml) (.annotations | default dict) }}
@@ -53,10 +54,13 @@ spec:
   {{- end }}
   rules:
     {{- if $webhooks }}
-    - matches: [{path: {type: PathPrefix, value: /webhooks/}}]
+    - matches: [{path: {type: PathPrefix, value: {{ $base }}/webhooks/}}]
+      {{- if $base }}
+      filters: [{type: URLRewrite, urlRewrite: {path: {type: ReplacePrefixMatch, replacePrefixMatch: /webhooks/}}}]
+      {{- end }}
       backendRefs: [{name: {{ $hooks }}, port: 7083}]
     {{- end }}
-    - matches: [{path: {type: PathPrefix, value: /}}]
+    - matches: [{path: {type: PathPrefix, value: {{ $base | default "/" }}}}]
       backendRefs: [{name: {{ $name }}, port: {{ $.Values.service.port }}}]
 {{- if (.backendTLS).enabled }}
 ---

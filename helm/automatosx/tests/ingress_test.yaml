@@ -163,3 +163,22 @@ tests:
     set: {service: {type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.0/8]}}
     asserts:
       - equal: {path: spec.loadBalancerSourceRanges, value: [10.0.0.0/8]}
+
+  - it: routes only the sub-path of the public URL
+    template: ingress.yaml
+    set:
+      config.access.url: https://tools.example.org/code/
+      ingress: {enabled: true, host: tools.example.org, path: /code}
+    asserts:
+      - equal: {path: "spec.rules[0].http.paths[0].path", value: /code}
+
+  - it: removes the sub-path from webhooks at a gateway
+    template: ingress.yaml
+    set:
+      config.access.url: https://tools.example.org/code
+      secrets.ingest.webhook_secret: {existingSecret: hooks, key: secret}
+      gateway: {enabled: true, parentRefs: [{name: public}]}
+    asserts:
+      - equal: {path: "spec.rules[0].matches[0].path.value", value: /code/webhooks/}
+      - equal: {path: "spec.rules[0].filters[0].urlRewrite.path.replacePrefixMatch", value: /webhooks/}
+      - equal: {path: "spec.rules[1].matches[0].path.value", value: /code}
