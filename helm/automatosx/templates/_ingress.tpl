@@ -77,7 +77,7 @@ spec:
     - http:
         paths:
           {{- if $.webhooks }}
-          - {path: /webhooks/, pathType: Prefix, backend: {service: {name: {{ include "automatosx.webhookService" $root }}, port: {number: 7083}}}}
+          - {path: {{ include "automatosx.basePath" $root }}/webhooks/, pathType: Prefix, backend: {service: {name: {{ include "automatosx.webhookService" $root }}, port: {number: 7083}}}}
           {{- end }}
           {{- if $.search }}
           - {path: {{ include "automatosx.basePath" $root | default "/" }}, pathType: Prefix, backend: {service: {name: {{ include "automatosx.fullname" $root }}, port: {name: http}}}}

@@ -55,9 +55,6 @@ spec:
   rules:
     {{- if $webhooks }}
     - matches: [{path: {type: PathPrefix, value: {{ $base }}/webhooks/}}]
-      {{- if $base }}
-      filters: [{type: URLRewrite, urlRewrite: {path: {type: ReplacePrefixMatch, replacePrefixMatch: /webhooks/}}}]
-      {{- end }}
       backendRefs: [{name: {{ $hooks }}, port: 7083}]
     {{- end }}
     - matches: [{path: {type: PathPrefix, value: {{ $base | default "/" }}}}]

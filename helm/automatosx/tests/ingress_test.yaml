@@ -172,7 +172,7 @@ tests:
     asserts:
       - equal: {path: "spec.rules[0].http.paths[0].path", value: /code}
 
-  - it: removes the sub-path from webhooks at a gateway
+  - it: routes webhooks under the sub-path at a gateway
     template: ingress.yaml
     set:
       config.access.url: https://tools.example.org/code
@@ -180,5 +180,4 @@ tests:
       gateway: {enabled: true, parentRefs: [{name: public}]}
     asserts:
       - equal: {path: "spec.rules[0].matches[0].path.value", value: /code/webhooks/}
-      - equal: {path: "spec.rules[0].filters[0].urlRewrite.path.replacePrefixMatch", value: /webhooks/}
       - equal: {path: "spec.rules[1].matches[0].path.value", value: /code}
