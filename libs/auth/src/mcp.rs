@@ -12,7 +12,7 @@ use crate::{
     people::person,
 };
 use ax_access::Scope;
-use ax_model::CodedError;
+use ax_model::{CodedError, now_ms};
 use ax_proto::access::Person;
 use http::HeaderValue;
 use serde_json::{Value, json};
@@ -110,7 +110,11 @@ impl Gate {
     /// Takes the attributes that a token omits from the user's last sign-in to the web UI. Many
     /// providers put only the subject in an access token.
     fn complete_from_sign_in(&self, user: &mut Person, known: &Person, claims: &Value) {
-        if groups(claims, &self.settings.oidc.groups_claim).is_none() {
+        // Keycloak also omits the claim for a user who has left their last group. The stored groups
+        // therefore apply only for as long as that sign-in's session lasts.
+        let session_ms = i64::from(self.settings.access.session_seconds) * 1000;
+        let are_groups_current = known.seen_at_ms > now_ms() - session_ms;
+        if are_groups_current && groups(claims, &self.settings.oidc.groups_claim).is_none() {
             user.groups.clone_from(&known.groups);
         }
         let email = text(claims, "email");
@@ -144,4 +148,24 @@ fn check_not_signed_out(known: &Person, claims: &Value) -> Result<(), CodedError
     }
     Err(invalid_access_token("the owner of this access token was signed out".to_owned())
         .hint("sign in to the web UI, and then connect the MCP client again"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{AccessSettings, AdminToken};
+
+    #[test]
+    fn stored_groups_do_not_outlast_the_session() {
+        let mut settings = AccessSettings::default();
+        settings.access.url = "https://search.example.org".into();
+        let gate = Gate::new(&settings, AdminToken::new(""), None).unwrap();
+        for (hours_ago, num_groups) in [(11_i64, 1), (13, 0)] {
+            let seen_at_ms = now_ms() - hours_ago * 3_600_000;
+            let known = Person { groups: vec!["staff".into()], seen_at_ms, ..Person::default() };
+            let mut user = Person::default();
+            gate.complete_from_sign_in(&mut user, &known, &json!({"sub": "1"}));
+            assert_eq!(user.groups.len(), num_groups, "signed in {hours_ago} hours ago");
+        }
+    }
 }
