@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures what an import into a standalone server costs, and prints a Markdown table.
 
-    tests/bench/imports.py target/dist/ax REPOSITORY [--zoekt ZOEKT_INDEX] [--json]
+    tests/bench/imports.py target/dist/ax REPOSITORY [--zoekt ZOEKT_INDEX] [--data NEW] [--json]
 
 The server imports the repository into a new data directory, and then runs for another minute, so that merges and
 garbage collection are included. With --zoekt, Zoekt then indexes the same folder, with and without ctags.
@@ -96,10 +96,10 @@ def watch(pid: int, address: str, data: str) -> Figures:
     }
 
 
-def measure_ax(binary: str, repository: str) -> Figures:
+def measure_ax(binary: str, repository: str, kept_data: str | None) -> Figures:
     with socket.create_server(("127.0.0.1", 0)) as unused:
         address = f"127.0.0.1:{unused.getsockname()[1]}"
-    with tempfile.TemporaryDirectory() as data:
+    with contextlib.nullcontext(kept_data) if kept_data else tempfile.TemporaryDirectory() as data:
         command = [binary, "serve", "--data", data, "--listen", address, "--repo", f"corpus={repository}"]
         process = subprocess.Popen(command, env={**os.environ, "AX_TELEMETRY__LOG_FILTER": "warn"}, stdout=sys.stderr)
         try:
@@ -124,9 +124,12 @@ def main() -> None:
     parser.add_argument("binary", metavar="AX")
     parser.add_argument("repository", help="a git repository or a folder")
     parser.add_argument("--zoekt", metavar="ZOEKT_INDEX", help="the zoekt-index program")
+    parser.add_argument("--data", metavar="NEW", help="import into this new directory, and keep it for search benchmarks")
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     options = parser.parse_args()
-    figures = measure_ax(options.binary, options.repository)
+    if options.data and os.path.exists(options.data):
+        parser.error(f"--data {options.data} already exists; name a new directory")
+    figures = measure_ax(options.binary, options.repository, options.data)
     if options.zoekt:
         for name, flag, ours in (("with", "-require_ctags", "total"), ("without", "-disable_ctags", "all text")):
             theirs = figures[f"Zoekt {name} ctags, CPU-s"] = measure_zoekt(options.zoekt, options.repository, flag)
