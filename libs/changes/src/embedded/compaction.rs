@@ -144,6 +144,7 @@ impl Pass<'_> {
                 let body = bodies.remove((self.partition, *offset))?;
                 freed_bytes += body.map_or(0, |body| body.value().len() as u64);
             }
+            format::add_freed_bytes(txn, freed_bytes)?;
             // Save progress in the same transaction, so that from now on no reader can resume
             // before a dropped tombstone.
             format::set_cleaning(txn, self.partition, cleaning).map(|()| freed_bytes)

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! meta     name → bytes        "format" 1 as u32 · "log-id" text · "partitions" u32
+//!                              "freed-bytes" u64, optional: values dropped since the last rewrite
 //! ends     partition → u64     position after the last record ever appended
 //! cleaning partition → (u64, u64)   cleaned: compacted up to here · forgotten: position after the
 //!                                   last tombstone dropped
@@ -34,6 +35,7 @@ pub(super) const HEADS: TableDefinition<'_, (u32, u64), &[u8]> = TableDefinition
 pub(super) const BODIES: TableDefinition<'_, (u32, u64), &[u8]> = TableDefinition::new("bodies");
 
 const FORMAT: u32 = 1;
+const FREED_BYTES: &str = "freed-bytes";
 /// Minimum value size to compress. Shorter values are not worth the CPU time.
 const COMPRESS_FROM_BYTES: usize = 256;
 /// The fastest zstd level, because each record is read only once or twice.
@@ -91,6 +93,7 @@ pub(super) fn copy_tables(
     to: &WriteTransaction,
 ) -> Result<(), redb::Error> {
     copy_table(from, to, META)?;
+    to.open_table(META)?.remove(FREED_BYTES)?; // the new file has no free space
     copy_table(from, to, ENDS)?;
     copy_table(from, to, CLEANING)?;
     copy_table(from, to, HEADS)?;
@@ -183,6 +186,27 @@ pub(super) fn set_cleaning(
 ) -> Result<(), redb::Error> {
     txn.open_table(CLEANING)?.insert(partition, (now.cleaned, now.forgotten))?;
     Ok(())
+}
+
+/// Returns the bytes of values that compaction has dropped from this file.
+pub(super) fn freed_bytes(txn: &ReadTransaction) -> Result<u64, redb::Error> {
+    let meta = txn.open_table(META)?;
+    stored_freed_bytes(&meta)
+}
+
+/// Adds to the count that [`freed_bytes`] returns.
+pub(super) fn add_freed_bytes(txn: &WriteTransaction, num_bytes: u64) -> Result<(), redb::Error> {
+    let mut meta = txn.open_table(META)?;
+    let total = stored_freed_bytes(&meta)?.saturating_add(num_bytes);
+    meta.insert(FREED_BYTES, total.to_le_bytes().as_slice())?;
+    Ok(())
+}
+
+fn stored_freed_bytes(
+    meta: &impl ReadableTable<&'static str, &'static [u8]>,
+) -> Result<u64, redb::Error> {
+    let value = meta.get(FREED_BYTES)?;
+    Ok(value.and_then(|value| value.value().try_into().ok().map(u64::from_le_bytes)).unwrap_or(0))
 }
 
 /// Serialises a record into its head and body. A tombstone has no body.

@@ -87,7 +87,7 @@ struct Shared {
     epochs: LogEpochs,
     /// Held during compaction. Concurrent runs would overwrite each other's progress.
     compacting: Mutex<()>,
-    /// Bytes of values that compaction has dropped since the file was opened or last rewritten.
+    /// Bytes of values that compaction has dropped since the last attempt to rewrite the file.
     freed_bytes: AtomicU64,
     /// Position after the last durable record of each partition. Readers watch it for changes.
     ends: Vec<watch::Sender<u64>>,
@@ -115,7 +115,8 @@ impl EmbeddedLog {
         let epochs = disk.write(|txn| LogEpochs::begin(txn, config.partitions, now_ms))?;
         let _ = std::fs::write(&reserve, vec![0; RESERVE_BYTES]); // a full disk takes what fits
         let ends = epochs.ends().iter().map(|&end| watch::channel(end).0).collect();
-        let (compacting, freed_bytes) = Default::default();
+        let compacting = Mutex::default();
+        let freed_bytes = AtomicU64::new(disk.read(format::freed_bytes)?);
         let shared =
             Arc::new(Shared { config, log_id, disk, epochs, compacting, freed_bytes, ends });
         let writer = Writer::start(&shared)?;

@@ -57,6 +57,23 @@ async fn shrinking_returns_the_space_of_deleted_keys() {
 }
 
 #[tokio::test]
+async fn space_freed_before_a_restart_is_returned_once() {
+    let folder = tempfile::tempdir().unwrap();
+    let log = open(&folder, Duration::MAX).await;
+    let keys = || (0..200).map(|key| key.to_string());
+    let noise = || -> String { (0..2000).map(|_| uuid::Uuid::new_v4().to_string()).collect() };
+    log.append(keys().map(|key| put(&key, &noise())).collect()).await.unwrap();
+    log.append(keys().map(|key| delete(&key)).collect()).await.unwrap();
+    log.compact(P, Offset(400)).await.unwrap();
+    log.close().await;
+    for is_shrunk in [true, false] {
+        let log = open(&folder, Duration::MAX).await;
+        assert_eq!(log.shrink().await.unwrap(), is_shrunk);
+        log.close().await;
+    }
+}
+
+#[tokio::test]
 async fn compaction_keeps_the_last_record_of_each_key() {
     let folder = tempfile::tempdir().unwrap();
     let log = open(&folder, Duration::MAX).await;
