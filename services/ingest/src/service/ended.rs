@@ -97,6 +97,7 @@ impl IngestService {
         self.shared.progress.send_if_modified(|all| all.remove(name).is_some());
         let now = self.begun.elapsed();
         self.scheduler.finished(name, Ended::ClaimedElsewhere, now, chance());
+        self.keep_unchecked(name, now);
         if let Some(slot) = self.slots.get_mut(name) {
             slot.take_back(worker);
         }

@@ -25,6 +25,9 @@ const MAX_PAUSE: Duration = Duration::from_secs(2);
 const PAUSE_PER_PASS: u32 = 9;
 /// Number of repositories to kick in each pass.
 const KICKS_PER_PASS: usize = 8;
+/// For this long after the start, a claim may still belong to the previous process. This is a few
+/// times the default lease TTL.
+const STALE_CLAIMS_FOR: Duration = Duration::from_secs(10);
 
 impl IngestService {
     /// Starts the background task, unless the local lane has room for all first checks at once.
@@ -35,10 +38,7 @@ impl IngestService {
     ) {
         let mut unchecked = BTreeMap::new();
         for (name, registration) in registrations {
-            if let Ok(SourceLocation::Local(path)) = SourceLocation::parse(&registration.source)
-                && !registration.removed
-                && !self.is_new(registration)
-            {
+            if let Some(path) = self.path_to_probe(registration) {
                 unchecked.insert(name.clone(), path);
             }
         }
@@ -46,6 +46,27 @@ impl IngestService {
             *self.shared.unchecked.lock() = unchecked;
             tokio::spawn(kick_until_checked(self.shared.clone(), kicks));
         }
+    }
+
+    /// Treats a repository as unchecked again if the previous process may have held its claim. With
+    /// thousands of repositories, the next attempt to claim it can be a minute away.
+    pub(super) fn keep_unchecked(&self, name: &str, now: Duration) {
+        if now < STALE_CLAIMS_FOR
+            && let Some(slot) = self.slots.get(name)
+            && let Some(path) = self.path_to_probe(&slot.registration)
+        {
+            self.shared.unchecked.lock().insert(name.to_owned(), path);
+        }
+    }
+
+    /// Returns the path of a local repository, unless it is removed or known to need an import.
+    fn path_to_probe(&self, registration: &Registration) -> Option<PathBuf> {
+        let Ok(SourceLocation::Local(path)) = SourceLocation::parse(&registration.source) else {
+            return None;
+        };
+        // Listing thousands of checkpoints can time out, and then every repository looks new.
+        let needs_import = self.imported.is_some() && self.is_new(registration);
+        (!registration.removed && !needs_import).then_some(path)
     }
 }
 
@@ -85,6 +106,55 @@ fn branches_modified_at(path: &Path) -> Option<SystemTime> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{
+        Deps, IngestConfig,
+        memory::{MemoryBlobs, MemoryRecords},
+        registration_diff::RegistrationDiff,
+    };
+    use ax_changes::embedded::{EmbeddedConfig, EmbeddedLog};
+    use ax_model::{Generation, Router};
+
+    const NUM_REPOSITORIES: usize = LANES.local + 1;
+
+    /// Returns a service that has applied its registrations, but could not list the checkpoints.
+    async fn restarted_service(root: &Path) -> IngestService {
+        let log = EmbeddedLog::open(EmbeddedConfig::new(root.join("log"), 1)).await.unwrap();
+        let deps = Deps {
+            log: Arc::new(log),
+            blobs: Arc::new(MemoryBlobs::default()),
+            records: Arc::new(MemoryRecords::default()),
+            router: Router::new(1),
+            generation: Generation::FIRST,
+        };
+        let config = IngestConfig { data_dir: root.join("data"), ..IngestConfig::default() };
+        let (mut service, _) = IngestService::new(deps, config);
+        let mut registrations = BTreeMap::new();
+        for number in 0..NUM_REPOSITORIES {
+            let name = format!("repo-{number}");
+            let source = root.join(&name).display().to_string();
+            registrations.insert(name.clone(), Registration { name, source, ..Default::default() });
+        }
+        service.apply(RegistrationDiff::new(&BTreeMap::new(), &registrations, &[]));
+        service
+    }
+
+    #[tokio::test]
+    async fn pushes_are_found_although_the_checkpoints_could_not_be_listed() {
+        let root = tempfile::tempdir().unwrap();
+        let service = restarted_service(root.path()).await;
+        assert_eq!(service.shared.unchecked.lock().len(), NUM_REPOSITORIES);
+    }
+
+    #[tokio::test]
+    async fn refused_claim_leaves_a_repository_unchecked_only_soon_after_the_start() {
+        let root = tempfile::tempdir().unwrap();
+        let service = restarted_service(root.path()).await;
+        service.shared.unchecked.lock().clear();
+        service.keep_unchecked("repo-1", Duration::ZERO);
+        service.keep_unchecked("repo-2", STALE_CLAIMS_FOR);
+        let names: Vec<String> = service.shared.unchecked.lock().keys().cloned().collect();
+        assert_eq!(names, ["repo-1"]);
+    }
 
     #[test]
     fn repositories_with_the_newest_branches_come_first() {
