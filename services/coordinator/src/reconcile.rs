@@ -10,12 +10,12 @@
 use ax_cluster::{
     Cluster, GenerationWatch, IngestCheckpoint, KeptState, Overtaken, RebuildRequest, Registration,
     Shape, Table,
-    replication::{ReplicationError, Replicator},
+    replication::{Differences, ReplicationError, Replicator},
 };
 use ax_coordination::Expect;
 use ax_model::now_ms;
 use ax_store::Store;
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 use tokio::time::Instant;
 
 /// Polling interval for the marker, and minimum interval between incremental copies.
@@ -29,6 +29,11 @@ const RETRY_AFTER: Duration = Duration::from_secs(3);
 const WARN_EVERY: Duration = Duration::from_secs(60);
 /// How long a superseded version stays in the object store, for the sake of concurrent readers.
 const KEEP_REPLACED_FOR: Duration = Duration::from_secs(600);
+/// Looking up one registration costs about as much as listing this many.
+const LOOKUP_COST: usize = 100;
+
+/// The version number of each registration, by name.
+type Numbers = BTreeMap<String, u64>;
 
 /// Backs up and restores records until dropped. Failures are logged and retried.
 pub(crate) async fn run(
@@ -46,6 +51,7 @@ pub(crate) async fn run(
         retention,
         mark: KeptState::default(),
         compared_at: None,
+        copied: Numbers::new(),
     };
     let (mut warned_at, mut has_changed) = (None::<Instant>, false);
     loop {
@@ -76,6 +82,8 @@ struct Reconciler {
     mark: KeptState,
     /// Time of the last full comparison.
     compared_at: Option<Instant>,
+    /// The registrations at the start of the last successful comparison or copy.
+    copied: Numbers,
 }
 
 impl Reconciler {
@@ -107,7 +115,9 @@ impl Reconciler {
             .compared_at
             .is_none_or(|at| at.elapsed() >= compare_every(self.registrations.rows().len()));
         if !is_whole || is_due {
+            let numbers = self.numbers();
             self.compare_all(!is_whole).await?;
+            self.copied = numbers;
             self.compared_at = Some(Instant::now());
         } else if has_changed {
             self.copy_changes().await?;
@@ -115,13 +125,35 @@ impl Reconciler {
         Ok(())
     }
 
-    async fn copy_changes(&self) -> Result<(), ReplicationError> {
+    async fn copy_changes(&mut self) -> Result<(), ReplicationError> {
         let (replicator, before_ms) = (self.served_replicator(), before_ms());
-        let registrations =
-            replicator.differences::<Registration>(false, self.retained_ms()).await?;
+        let numbers = self.numbers();
+        let registrations = self.changed_registrations(&numbers).await?;
         replicator.reconcile(registrations).await?;
+        self.copied = numbers;
         let rebuilds = replicator.differences::<RebuildRequest>(false, before_ms).await?;
         replicator.reconcile(rebuilds).await
+    }
+
+    fn numbers(&self) -> Numbers {
+        let rows = self.registrations.rows();
+        rows.iter().map(|(name, row)| (name.clone(), row.number)).collect()
+    }
+
+    /// Compares only the registrations that have changed, unless listing all of them is cheaper.
+    async fn changed_registrations(
+        &self,
+        numbers: &Numbers,
+    ) -> Result<Differences<Registration>, ReplicationError> {
+        let names = changed_names(&self.copied, numbers);
+        if names.len() < numbers.len() / LOOKUP_COST {
+            // A lookup fails on a corrupt backup, which a listing does not read.
+            match self.replicator.registration_differences(names).await {
+                Ok(differences) => return Ok(differences),
+                Err(error) => tracing::debug!(%error, "cannot look up a registration; listing all"),
+            }
+        }
+        self.replicator.differences::<Registration>(false, self.retained_ms()).await
     }
 
     /// Reconciles all records. Registrations go before checkpoints, because users can see them.
@@ -196,6 +228,18 @@ impl Reconciler {
     }
 }
 
+/// Returns the registrations that were added, modified or deleted, and those without a number.
+fn changed_names(before: &Numbers, now: &Numbers) -> Vec<String> {
+    let mut names: Vec<String> =
+        before.keys().filter(|name| !now.contains_key(*name)).cloned().collect();
+    for (name, number) in now {
+        if *number == 0 || before.get(name) != Some(number) {
+            names.push(name.clone());
+        }
+    }
+    names
+}
+
 /// Returns the interval between full comparisons for this many repositories.
 fn compare_every(num_repositories: usize) -> Duration {
     let thousands = u32::try_from(num_repositories / 1000).unwrap_or(u32::MAX);
@@ -210,6 +254,55 @@ fn before_ms() -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use ax_cluster::Generations;
+    use ax_coordination::embedded::{EmbeddedConfig, EmbeddedStore};
+    use ax_store::StoreConfig;
+    use std::sync::Arc;
+
+    #[test]
+    fn deleted_modified_unnumbered_and_added_registrations_are_changed() {
+        let numbers = |pairs: [(&str, u64); 4]| -> Numbers {
+            pairs.into_iter().map(|(name, number)| (name.to_owned(), number)).collect()
+        };
+        let before = numbers([("deleted", 1), ("modified", 1), ("old", 0), ("same", 1)]);
+        let now = numbers([("added", 1), ("modified", 3), ("old", 0), ("same", 1)]);
+        assert_eq!(changed_names(&before, &now), ["deleted", "added", "modified", "old"]);
+    }
+
+    #[tokio::test]
+    async fn one_change_among_many_registrations_does_not_compare_the_others() {
+        let folder = tempfile::tempdir().unwrap();
+        let raft = EmbeddedStore::open(EmbeddedConfig::new(folder.path().join("raft"))).await;
+        let cluster = Cluster::new(Arc::new(raft.unwrap()));
+        let store = Store::open(&StoreConfig::directory(folder.path().join("store"))).unwrap();
+        for index in 0..2 * LOOKUP_COST {
+            let row = Registration { name: format!("r{index}"), number: 1, ..Default::default() };
+            let _: ax_cluster::PutOutcome = cluster.put(&row, Expect::Any, None).await.unwrap();
+        }
+        let mut reconciler = Reconciler {
+            replicator: Replicator::new(cluster.clone(), store.clone()),
+            generations: GenerationWatch::follow(
+                Some(&cluster),
+                store.clone(),
+                Generations::first(1),
+            ),
+            store,
+            retention: Duration::ZERO,
+            registrations: cluster.table(),
+            rebuilds: cluster.table(),
+            mark: KeptState::default(),
+            compared_at: None,
+            copied: Numbers::new(),
+        };
+        reconciler.registrations.loaded().await;
+        reconciler.copied = reconciler.numbers();
+        reconciler.copied.remove("r7");
+        reconciler.copy_changes().await.unwrap();
+        assert!(reconciler.replicator.has_registration_backup("r7").await.unwrap());
+        // A listing would have noticed that this backup is missing too.
+        assert!(!reconciler.replicator.has_registration_backup("r8").await.unwrap());
+        assert_eq!(reconciler.copied, reconciler.numbers());
+    }
 
     #[test]
     fn thousands_are_compared_less_often() {

@@ -1,10 +1,10 @@
 //! Reconciles all records of a type between the two stores. The leader runs this.
 
 use super::{Action, Replicated, ReplicationError, Replicator, decide};
-use crate::{PutOutcome, Stored};
+use crate::{PutOutcome, Registration, Stored};
 use ax_coordination::Expect;
 use ax_store::{RecordId, RecordVersion};
-use futures::{StreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream};
 use std::collections::BTreeMap;
 
 /// Maximum number of concurrent record writes. Each takes tens of milliseconds on a remote store,
@@ -66,6 +66,30 @@ impl Replicator {
             });
         }
         Ok(Differences(differences))
+    }
+
+    /// Like [`Self::differences`], but compares only the named registrations, and deletes nothing.
+    pub async fn registration_differences(
+        &self,
+        names: Vec<String>,
+    ) -> Result<Differences<Registration>, ReplicationError> {
+        let steps = names.into_iter().map(|name| self.registration_difference(name));
+        let found: Vec<Option<Difference<Registration>>> =
+            stream::iter(steps).buffer_unordered(CONCURRENCY).try_collect().await?;
+        Ok(Differences(found.into_iter().flatten().collect()))
+    }
+
+    async fn registration_difference(
+        &self,
+        name: String,
+    ) -> Result<Option<Difference<Registration>>, ReplicationError> {
+        let id = RecordId::of(&name);
+        let current = self.cluster.get::<Registration>(&name).await?;
+        let newest = self.store.newest_record(Registration::KIND, id).await?;
+        let backup = newest
+            .map(|newest| RecordVersion { number: newest.number, is_gone: newest.value.is_none() });
+        let action = decide(current.as_ref().map(|current| current.value.number), backup, false);
+        Ok((action != Action::None).then_some(Difference { id, current, action }))
     }
 
     /// Resolves as many differences as possible, and returns the first error. A record that is
