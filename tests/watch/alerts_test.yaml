@@ -276,6 +276,16 @@ tests:
         eval_time: 40m
         exp_samples: [{labels: '{alertname="AxIngestFailing",severity="ticket",code="AX-R006"}', value: 1}]
 
+  - name: one compaction job fails every five minutes, and another recovers after ten
+    interval: 1m
+    input_series:
+      - {series: 'ax_indexer_setbacks_total{code="AX-X001"}', values: '0x4 1x4 2x4 3x4 4x4 5x4 6x4 7x4 8x4 9x4'}
+      - {series: 'ax_indexer_setbacks_total{code="AX-S004"}', values: '0+1x10 10x40'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity, code) (ALERTS{alertstate="firing"})'
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="AxCompactionFailing",severity="ticket",code="AX-X001"}', value: 1}]
+
   - name: one connection loses its token, one fails now and then, and one holds removals
     interval: 1m
     input_series:

@@ -135,6 +135,15 @@ groups:
           summary: Ingest keeps failing with {{ $labels.code }}, so pushes to a repository are not indexed
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxIngestFailing.md
 
+      # Indexers retry within five minutes. The shard is not stalled, so AxShardBlocked does not fire.
+      - alert: AxCompactionFailing
+        expr: sum by (namespace, code) (increase(ax_indexer_setbacks_total[15m])) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: Compaction keeps failing with {{ $labels.code }}, so symbols and restore points may be missing
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxCompactionFailing.md
+
       # A rate limit can last an hour, and clears on its own.
       - alert: AxConnectionStuck
         expr: |

@@ -135,6 +135,7 @@ impl Indexer {
             completeness: self.completeness.clone(),
             last_hint: Default::default(),
             put_off: Default::default(),
+            import_warning: Default::default(),
             request_before_loss: Default::default(),
             caught_up_at: Default::default(),
             seeding: Default::default(),

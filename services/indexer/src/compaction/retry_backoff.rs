@@ -8,6 +8,8 @@ use tokio::time::Instant;
 
 /// The initial and maximum delay.
 const WAIT: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
+/// Number of failures that are reported as persistent. They take at least a minute.
+const PERSISTENT_FAILURES: u32 = 7;
 
 /// The segments on which one kind of work failed, and when it may be retried.
 #[derive(Debug, Default)]
@@ -34,6 +36,11 @@ impl RetryBackoff {
     /// Checks whether a segment is still backing off.
     pub fn is_waiting(&self, part: &SegmentId, now: Instant) -> bool {
         self.0.get(part).is_some_and(|failures| failures.until > now)
+    }
+
+    /// Checks whether work on a segment has failed too often for a brief outage to explain it.
+    pub fn keeps_failing(&self, part: &SegmentId) -> bool {
+        self.0.get(part).is_some_and(|failures| failures.backoff.failures() >= PERSISTENT_FAILURES)
     }
 
     /// Returns the time when the next delay ends, or `None` if no segment is backing off.

@@ -82,6 +82,20 @@ impl Scheduler {
         self.is_running().then(|| running.flat_map(|running| &running.inputs).cloned().collect())
     }
 
+    /// Returns a warning while the rewrite of an import keeps failing, or else an empty string.
+    pub fn import_warning(&self, manifest: &Manifest) -> String {
+        let Work { backoff, last_failure, .. } = &self.parsing;
+        let is_stuck = |it: &SegmentEntry| it.is_provisional && backoff.keeps_failing(&it.id);
+        if !manifest.growing().iter().any(is_stuck) {
+            return String::new();
+        }
+        format!(
+            "shard {} cannot finish an import, so symbols and restore points may be missing: \
+             {last_failure}",
+            manifest.shard.0
+        )
+    }
+
     fn is_running(&self) -> bool {
         self.works().iter().any(|work| work.running.is_some())
     }
@@ -435,6 +449,18 @@ mod tests {
         assert!(scheduler.next().await.unwrap().is_none() && scheduler.permit.is_some());
         scheduler.start_due(&manifest);
         assert_eq!(scheduler.parsing.running.as_ref().unwrap().parts, ids(&manifest.segments));
+    }
+
+    #[tokio::test]
+    async fn import_whose_rewrite_keeps_failing_is_reported_until_it_is_replaced() {
+        let (mut scheduler, _config, _folder) = scheduler().await;
+        let stuck = provisional(2);
+        for _ in 0..7 {
+            assert_eq!(scheduler.import_warning(&stuck), "");
+            scheduler.parsing.backoff.add_failure(&ids(&stuck.segments), Instant::now());
+        }
+        assert!(scheduler.import_warning(&stuck).starts_with("shard 3 cannot finish an import"));
+        assert_eq!(scheduler.import_warning(&manifest(vec![entry("rewritten", 1)])), "");
     }
 
     #[tokio::test]

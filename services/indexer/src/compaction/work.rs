@@ -13,6 +13,8 @@ pub(super) struct Work {
     shard: ShardId,
     pub running: Option<Running>,
     pub backoff: RetryBackoff,
+    /// The code and message of the last failure, or empty if there was none.
+    pub last_failure: String,
 }
 
 /// A running job.
@@ -26,7 +28,8 @@ pub(super) struct Running {
 
 impl Work {
     pub fn new(name: &'static str, shard: ShardId) -> Self {
-        Self { name, shard, running: None, backoff: RetryBackoff::default() }
+        let backoff = RetryBackoff::default();
+        Self { name, shard, running: None, backoff, last_failure: String::new() }
     }
 
     /// Checks whether the running job includes the segment.
@@ -59,6 +62,7 @@ impl Work {
     fn back_off(&mut self, parts: &[SegmentId], error: &IndexerError) {
         let wait = self.backoff.add_failure(parts, Instant::now());
         let (shard, work, code) = (self.shard, self.name, error.code());
+        self.last_failure = format!("{code}: {error}");
         tracing::warn!(%shard, work, ?parts, %code, %error, ?wait, "compaction failed; retrying later");
         metrics::counter!("ax_indexer_setbacks_total", "code" => code.as_str()).increment(1);
     }

@@ -36,13 +36,28 @@ impl Worker {
             indexer: self.indexer.clone(),
             at_ms: now_ms,
             causes: self.causes.list(),
-            warning: self.put_off.lock().as_ref().map_or_else(String::new, |it| it.warning.clone()),
+            warning: self.warning(),
             damaged_segments: self.damaged.among(&link.manifest),
             ..report::hint(&link.manifest, lag)
         };
         report::set_gauges(&link.manifest);
         *self.last_hint.lock() = Some(hint.clone());
         report::publish_hint(&self.hints, hint, lag);
+    }
+
+    /// Sets the warning about an import, and announces it if it has changed.
+    pub(crate) async fn set_import_warning(&self, link: &Link, warning: String) {
+        let before = std::mem::replace(&mut *self.import_warning.lock(), warning.clone());
+        if before != warning {
+            self.announce_healthy(link).await;
+        }
+    }
+
+    /// Joins the warnings about a postponed rebuild and about an import.
+    fn warning(&self) -> String {
+        let rebuild = self.put_off.lock().as_ref().map(|it| it.warning.clone());
+        let import = Some(self.import_warning.lock().clone()).filter(|it| !it.is_empty());
+        rebuild.into_iter().chain(import).collect::<Vec<String>>().join("; ")
     }
 
     pub(crate) async fn report_fenced(&self, store: &ShardStore, error: &IndexerError) {

@@ -80,6 +80,8 @@ pub(crate) struct Worker {
     /// The last publish notification, for use when the store is unavailable.
     pub last_hint: Mutex<Option<Published>>,
     pub put_off: Mutex<Option<PostponedRebuild>>,
+    /// Why an import cannot finish, or empty if there is no such problem.
+    pub import_warning: Mutex<String>,
     /// The last requested rebuild at the time when the shard first reported an incomplete stream.
     /// Only a later request accepts that loss.
     pub request_before_loss: Mutex<Option<RebuildNumber>>,
@@ -196,6 +198,8 @@ impl Worker {
         let mut compaction = compaction::Scheduler::new(store.clone(), scratch, &self.config);
         loop {
             compaction.start_due(&link.manifest);
+            let warning = compaction.import_warning(&link.manifest);
+            self.set_import_warning(&link, warning).await;
             tokio::select! {
                 () = stop.cancelled() => return Ok(()),
                 () = self.decision_due(&link.manifest) => {
