@@ -85,6 +85,7 @@ module "release" {
   storage_class  = var.storage_class
   etcd           = { tls = var.etcd_tls }
   sign_in        = var.sign_in
+  ingress        = var.ingress
   extra_values   = var.extra_values
 }
 

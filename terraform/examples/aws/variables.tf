@@ -75,3 +75,15 @@ variable "etcd_tls" {
   type        = string
   default     = "required"
 }
+
+variable "ingress" {
+  description = "Exposes the web UI through the cluster's ingress controller. See `ingress` in modules/helm."
+  type = object({
+    host        = string
+    class_name  = optional(string, "")
+    controller  = optional(string, "")
+    tls_secret  = optional(string, "")
+    annotations = optional(map(string), {})
+  })
+  default = null
+}

@@ -27,13 +27,17 @@ locals {
       for role in ["indexer", "ingest", "query"] : role => { persistence = { storageClass = var.storage_class } }
     },
     var.ingress == null ? {} : {
-      ingress = {
-        enabled     = true
-        host        = var.ingress.host
-        className   = var.ingress.class_name
-        tlsSecret   = var.ingress.tls_secret
-        annotations = var.ingress.annotations
-      }
+      ingress = merge(
+        {
+          enabled     = true
+          host        = var.ingress.host
+          className   = var.ingress.class_name
+          tlsSecret   = var.ingress.tls_secret
+          annotations = var.ingress.annotations
+        },
+        # An empty controller is omitted, so that it does not override a controller in `values`.
+        var.ingress.controller == "" ? {} : { controller = var.ingress.controller },
+      )
     },
   )
 }

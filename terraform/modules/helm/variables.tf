@@ -100,16 +100,22 @@ variable "sign_in" {
 
 variable "ingress" {
   description = <<-EOT
-    Where people find the search page, through the ingress controller of the cluster. `tls_secret` has the
-    certificate.
+    Exposes the web UI through the cluster's ingress controller. `tls_secret` names the Secret with the certificate.
+    Set `controller` to `traefik`, `alb` or `ingress-nginx` to add the settings that this controller needs.
   EOT
   type = object({
     host        = string
     class_name  = optional(string, "")
+    controller  = optional(string, "")
     tls_secret  = optional(string, "")
     annotations = optional(map(string), {})
   })
   default = null
+
+  validation {
+    condition     = contains(["", "traefik", "alb", "ingress-nginx"], try(var.ingress.controller, ""))
+    error_message = "ingress.controller must be traefik, alb, ingress-nginx or empty."
+  }
 }
 
 variable "storage_class" {

@@ -23,3 +23,18 @@ run "ends_in_a_search_page" {
     error_message = "Nobody would find it: ${output.search_page}"
   }
 }
+
+run "passes_ingress_to_the_release" {
+  variables {
+    region      = "eu-central-1"
+    eks_cluster = "prod"
+    subnet_ids  = ["subnet-a", "subnet-b", "subnet-c"]
+    sign_in     = "none"
+
+    ingress = { host = "search.example.org", controller = "traefik", tls_secret = "search" }
+  }
+  assert {
+    condition     = output.search_page == "https://search.example.org/"
+    error_message = "modules/helm does not receive the ingress variable."
+  }
+}

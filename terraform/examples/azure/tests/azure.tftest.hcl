@@ -31,6 +31,16 @@ run "ends_in_a_search_page" {
   }
 }
 
+run "passes_ingress_to_the_release" {
+  variables {
+    ingress = { host = "search.example.org", controller = "traefik", tls_secret = "search" }
+  }
+  assert {
+    condition     = output.search_page == "https://search.example.org/"
+    error_message = "modules/helm does not receive the ingress variable."
+  }
+}
+
 run "cluster_without_entra_id_uses_the_certificate" {
   assert {
     condition     = local.kubernetes.client_certificate == "a" && local.kubernetes.exec == null

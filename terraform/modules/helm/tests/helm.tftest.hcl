@@ -123,6 +123,28 @@ run "an_address_for_people" {
     condition     = output.search_page == "https://search.example.org/"
     error_message = "Nobody would find it: ${output.search_page}"
   }
+  assert {
+    condition     = !contains(keys(yamldecode(helm_release.this.values[1]).ingress), "controller")
+    error_message = "An unset controller must not be passed to the chart."
+  }
+}
+
+run "passes_the_ingress_controller_to_the_chart" {
+  variables {
+    ingress = { host = "search.example.org", class_name = "public", controller = "alb" }
+  }
+  assert {
+    condition     = yamldecode(helm_release.this.values[1]).ingress.controller == "alb"
+    error_message = "The chart does not receive ingress.controller."
+  }
+}
+
+run "rejects_an_unknown_ingress_controller" {
+  command = plan
+  variables {
+    ingress = { host = "search.example.org", controller = "nginx" }
+  }
+  expect_failures = [var.ingress]
 }
 
 run "says_who_gets_in" {
