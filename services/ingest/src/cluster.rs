@@ -21,7 +21,7 @@ use std::{
     sync::{Arc, OnceLock},
     time::Duration,
 };
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, OnceCell, watch};
 
 /// Key prefix of the locks that processes use to claim repositories.
 pub(crate) const CLAIMS: &str = "ingest/";
@@ -76,7 +76,7 @@ pub struct ClusterRecords {
     /// Requests between ingest processes. Only watched if this process runs [`crate::sharing`].
     requests: OnceLock<Table<IngestRequest>>,
     /// Filters recorded in the checkpoints, cached when all checkpoints are first read.
-    used_filters: OnceLock<UsedFilters>,
+    used_filters: OnceCell<UsedFilters>,
 }
 
 impl ClusterRecords {
@@ -100,7 +100,7 @@ impl ClusterRecords {
             holder: holder.into(),
             lease_ttl,
             requests: OnceLock::new(),
-            used_filters: OnceLock::new(),
+            used_filters: OnceCell::new(),
         }
     }
 
@@ -297,7 +297,10 @@ impl Records for ClusterRecords {
 
     async fn emitted(&self) -> Result<BTreeMap<String, bool>, IngestError> {
         let all = self.replicator.all_checkpoints().await?;
-        self.used_filters.get_or_init(|| UsedFilters::of(&all));
+        if !self.used_filters.initialized() {
+            // This fails only if another task is filling the cache, or has just filled it.
+            _ = self.used_filters.set(UsedFilters::of(&all));
+        }
         Ok(all.into_iter().map(|known| (known.name, known.at_ms != 0)).collect())
     }
 
@@ -328,10 +331,12 @@ impl Records for ClusterRecords {
     }
 
     async fn used_filters(&self) -> Result<UsedFilters, IngestError> {
-        if self.used_filters.get().is_none() {
-            self.emitted().await?;
-        }
-        Ok(self.used_filters.get().cloned().unwrap_or_default())
+        // After a restart, many steps ask at once. They wait for a single listing.
+        let list = || async {
+            let all = self.replicator.all_checkpoints().await?;
+            Ok::<_, IngestError>(UsedFilters::of(&all))
+        };
+        self.used_filters.get_or_try_init(list).await.cloned()
     }
 
     async fn forward_check(&self, name: &str, cause: Option<String>) -> Result<(), IngestError> {
