@@ -76,8 +76,8 @@ pub async fn known_repositories(
     Ok((known.into_values().take(limit as usize).collect(), page))
 }
 
-/// Returns the readable registrations after `after` and up to `end`. Stops at one more than `limit`,
-/// which is enough to show that there is another page.
+/// Returns the readable registrations after `after` and up to `end`. Stops at one more than
+/// `limit`, which is enough to show that there is another page.
 fn page_rows<'a>(
     rows: &'a BTreeMap<String, Registration>,
     after: &str,
