@@ -44,7 +44,7 @@ pub struct DrainArgs {
 /// Runs `ax drain`.
 pub async fn run(args: DrainArgs) -> Result<ExitCode, ApiError> {
     let api = Client::new(&args.server.server)?;
-    let server = api.call(GET_STATUS, []).send().await?.body.node;
+    let server = api.call(GET_STATUS, []).query("repositories", false).send().await?.body.node;
     let asked = request(&api, args.node.trim(), args.force).await?;
     let ids: Vec<_> = asked.members.iter().map(String::as_str).collect();
     let names = visible(&ids.join(", ")).into_owned();
@@ -109,7 +109,7 @@ async fn ended(api: &Client, server: &NodeBody, ids: &[&str]) -> bool {
     // The server that we are polling may be one of the draining processes.
     let mut is_other_server = !is_one(&server.id);
     loop {
-        match api.call(GET_STATUS, []).send().await {
+        match api.call(GET_STATUS, []).query("repositories", false).send().await {
             Ok(status) if !status.members.iter().any(|member| is_one(&member.id)) => return true,
             Ok(status) => is_other_server |= !is_one(&status.node.id),
             Err(ApiError::Unreachable { .. }) if !is_other_server => return false,

@@ -28,7 +28,9 @@ impl Obstacles {
             return Vec::new();
         }
         self.checked_at = Instant::now();
-        let Ok(status) = api.call(GET_STATUS, []).send().await else { return Vec::new() };
+        // Older servers ignore this parameter.
+        let request = api.call(GET_STATUS, []).query("repositories", false);
+        let Ok(status) = request.send().await else { return Vec::new() };
         // Other repositories do not delay this one, and the caller reports this one's failures.
         let status = StatusBody {
             repositories: Vec::new(),

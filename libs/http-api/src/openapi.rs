@@ -48,6 +48,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("q", "string", "Search query; see docs/reference/query.md"),
     ("raw", "boolean", "Return only the file contents, as UTF-8 with LF line endings"),
     ("repo", "string", "Full repository name"),
+    ("repositories", "boolean", "Include the list of repositories; enabled by default"),
     ("shard", "integer", "Shard number, starting at 0"),
     ("snapshot", "string", "Snapshot name"),
     ("symbol", "string", "Symbol name to look up, as an alternative to a position"),

@@ -111,7 +111,9 @@ fn index_routes() -> Vec<Operation> {
         route(endpoints::REMOVE_CONNECTION, connections::remove).accepted(),
         route(endpoints::SUBMIT_CONNECTION_TASK, connections::submit).accepted(),
         route(endpoints::GET_CONNECTION_TASK, connections::task).needs(Scope::Operator),
-        route(endpoints::GET_STATUS, status::status).needs(Scope::Operator),
+        route(endpoints::GET_STATUS, status::status)
+            .needs(Scope::Operator)
+            .takes(status::PARAMETERS, &[]),
         route(endpoints::GET_STORAGE, storage::storage).needs(Scope::Operator),
         route(endpoints::REPLAY_CHANGE, status::replay).needs(Scope::Operator),
         route(endpoints::REBUILD_SHARDS, shards::rebuild_all).needs(Scope::Operator).accepted(),

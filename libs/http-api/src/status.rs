@@ -7,15 +7,27 @@ use crate::{
     path_params::{path_number, path_shard},
     reply::Reply,
 };
-use ax_api::status::{ReplayedBody, StatusBody};
+use ax_api::{
+    params::Params,
+    status::{ReplayedBody, StatusBody},
+};
 use ax_model::Offset;
 use ax_query_node_auth::Audited;
-use axum::Json;
+use axum::{Json, extract::RawQuery};
 use serde_json::json;
 
+pub(super) const PARAMETERS: &[&str] = &["repositories"];
+
 /// Returns the cluster status as seen from this node.
-pub(super) async fn status(state: CallerContext) -> Json<StatusBody> {
-    Json(state.status.report().await)
+pub(super) async fn status(state: CallerContext, RawQuery(raw): RawQuery) -> Json<StatusBody> {
+    // This request never fails, so it ignores invalid parameters.
+    let params = Params::lenient(raw.as_deref());
+    let has_repositories = params.and_then(|it| it.switch_or("repositories", true)).unwrap_or(true);
+    let mut status = state.status.report().await;
+    if !has_repositories {
+        status.repositories.clear();
+    }
+    Json(status)
 }
 
 /// Appends a quarantined change to the stream again.

@@ -41,6 +41,12 @@ async fn status_shows_disk_and_store_usage() {
         assert!(status.get(field).is_some(), "`--json` lacks {field}");
     }
 
+    for (value, expected) in [("true", 1), ("invalid", 1), ("false", 0)] {
+        let query = [("repositories", value)];
+        let body = server.api().get_ok("/api/v1/status", &query).await.unwrap();
+        assert_eq!(body["repositories"].as_array().unwrap().len(), expected, "{value}");
+    }
+
     let printed = eventually(MEASURED_WITHIN, "the section is printed", async || {
         let printed = String::from_utf8(server.client(&["status"]).await?.stdout)?;
         for text in ["\nstorage\n  data directory of ", "segment cache", "current segments"] {
