@@ -94,6 +94,8 @@ async fn idle_repositories_cost_few_requests_and_webhooks_find_pushes() {
     const REQUESTS_PER_POLL: u64 = 3;
     const TURN_SECONDS: u64 = 18;
     const SYNC_SECONDS: u64 = 300;
+    const BUDGET_PER_REQUEST_MS: u64 = 120;
+    const BURST_SECONDS: u64 = 300;
     // No poll is due until 60 s after an import. With a shorter window or fewer repositories, a
     // server that polls every repository could stay within the bound.
     let (count, idle_seconds) =
@@ -109,6 +111,7 @@ async fn idle_repositories_cost_few_requests_and_webhooks_find_pushes() {
         pushed.push((id, own_repo(host, id).await));
     }
     let config = declared(host, "[cluster]\nlease_ttl_ms = 60000");
+    let started = Instant::now();
     let (server, ingest) = serve(&[host], &config).await;
     let api = server.api();
     api.wait_for_count(WORD, count, WITHIN * (1 + count as u32 / 200)).await.unwrap();
@@ -123,8 +126,19 @@ async fn idle_repositories_cost_few_requests_and_webhooks_find_pushes() {
     let (git_after, api_after) = count_requests(host);
     let window = began.elapsed();
 
+    // A large import overdraws the host's request budget, which defers all polls. Polls that were
+    // due during the import can therefore fall into the window, and a short window sees no polls.
+    let total_seconds = started.elapsed().as_secs();
+    let deferred_seconds =
+        (count * REQUESTS_PER_POLL * BUDGET_PER_REQUEST_MS / 1000).saturating_sub(BURST_SECONDS);
+    if total_seconds < deferred_seconds + TURN_SECONDS {
+        println!(
+            "warning: the git count is too low, because the import defers polls; \
+             raise AX_IDLE_SECONDS well above {deferred_seconds}"
+        );
+    }
     // The constant terms allow for polls and listings that overlap either end of the window.
-    let max_git = (window.as_secs() / TURN_SECONDS + 3) * REQUESTS_PER_POLL;
+    let max_git = (total_seconds / TURN_SECONDS + 3) * REQUESTS_PER_POLL;
     let max_api = (window.as_secs() / SYNC_SECONDS + 2) * (count / PAGE_SIZE + 1);
     let (num_git, num_api) = (git_after - git_before, api_after - api_before);
     println!(
