@@ -119,6 +119,15 @@ def measure_zoekt(binary: str, repository: str, flag: str) -> float:
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
 
+def print_figures(figures: Figures, *, as_json: bool) -> None:
+    if as_json:
+        print(json.dumps(figures, indent=2))
+        return
+    print("| measure | result |\n|---|---|")
+    for name, value in figures.items():
+        print(f"| {name} | {value:.{2 if value < 10 and isinstance(value, float) else 0}f} |")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binary", metavar="AX")
@@ -134,12 +143,7 @@ def main() -> None:
         for name, flag, ours in (("with", "-require_ctags", "total"), ("without", "-disable_ctags", "all text")):
             theirs = figures[f"Zoekt {name} ctags, CPU-s"] = measure_zoekt(options.zoekt, options.repository, flag)
             figures[f"{ours}, relative to Zoekt {name} ctags"] = figures[f"{ours}, CPU-s"] / theirs
-    if options.json:
-        print(json.dumps(figures, indent=2))
-        return
-    print("| measure | result |\n|---|---|")
-    for name, value in figures.items():
-        print(f"| {name} | {value:.{2 if value < 10 and isinstance(value, float) else 0}f} |")
+    print_figures(figures, as_json=options.json)
 
 
 if __name__ == "__main__":
