@@ -121,6 +121,8 @@ test("scripts load their parts from below the prefix", async (t) => {
   await page.waitForSelector("[data-ready]", { state: "attached" });
   await loads("/part/lines", () => page.click("a.rest"));
   await loads("/files", () => page.keyboard.press("t"));
+  // Chromium never closes a page that is in the middle of a navigation.
+  await page.waitForURL((url) => url.pathname === `${PREFIX}/files`);
   assert.deepEqual(faults, []);
 });
 
