@@ -90,7 +90,7 @@ tests:
 
   - it: sets the scrape timeout of every endpoint
     template: monitoring.yaml
-    set: {signIn: keys, metrics.serviceMonitor: {enabled: true, scrapeTimeout: 5s}}
+    set: {signIn: keys, networkPolicy.enabled: false, metrics.serviceMonitor: {enabled: true, scrapeTimeout: 5s}}
     asserts:
       - equal: {path: "spec.endpoints[0].scrapeTimeout", value: 5s}
       - equal: {path: "spec.endpoints[1].scrapeTimeout", value: 5s}
