@@ -2,6 +2,7 @@
 # Installs the tools that the scripts beside it need and this machine lacks. What cannot be had is named.
 #
 #   install.sh chart      for chart.sh, which does without what is missing
+#   install.sh etcd       the version of etcd that the Terraform modules install, for tests/terraform/etcd.sh
 #   install.sh cluster    a real Kubernetes, for cluster.sh; also needs root
 set -euo pipefail
 source "$(dirname "$0")/tools.sh"
@@ -48,6 +49,10 @@ for_chart() {
   has helm-unittest || try helm-unittest '3 min' go_build unittest helm-unittest github.com/helm-unittest/helm-unittest/cmd/helm-unittest
 }
 
+for_etcd() {
+  has bundled-etcd || try etcd '2 min' go_build etcd bundled-etcd go.etcd.io/etcd/server/v3
+}
+
 for_cluster() {
   local packages=(containerd runc containernetworking-plugins iptables nftables conntrack ipset jq)
   dpkg-query -W "${packages[@]}" >/dev/null 2>&1 || try packages '30 s' debian "${packages[@]}"
@@ -66,7 +71,7 @@ exec 8>"$cache/kubernetes.lock"    # two runs may find the same thing missing
 flock 8
 for what in "${@:-chart}"; do
   case $what in
-    chart | cluster) "for_$what" 8>&- ;;
-    *) die "unknown: $what; known: chart cluster" ;;
+    chart | etcd | cluster) "for_$what" 8>&- ;;
+    *) die "unknown: $what; known: chart etcd cluster" ;;
   esac
 done

@@ -27,6 +27,8 @@ Manifest = dict[str, Any]
 
 CHART = pathlib.Path(__file__).parents[2] / "terraform/modules/helm/etcd"
 NAME = "automatosx-etcd"
+# Built from tests/kubernetes/etcd/go.mod.
+SERVER = "bundled-etcd"
 ADDRESSES = {f"{NAME}-{number}": f"127.0.1.{number + 1}" for number in range(3)}
 KINDS = {
     "v1": {"secrets": "Secret", "services": "Service", "persistentvolumeclaims": "PersistentVolumeClaim"},
@@ -138,6 +140,7 @@ class Cluster:
         container = spec["containers"][0]
         for pod in pods:
             command, environment = self.process(spec, container, pod)
+            command[0] = SERVER
             with (self.directory / f"{pod}.log").open("ab") as log:
                 self.processes[pod] = subprocess.Popen(command, env=environment, stdout=log, stderr=log)
         ports = {port["name"]: port["containerPort"] for port in container["ports"]}
@@ -309,7 +312,14 @@ def set_up_network(hosts: pathlib.Path) -> None:
     subprocess.run(["mount", "--bind", str(hosts), "/etc/hosts"], check=True)
 
 
+def assert_server_has_image_version() -> None:
+    version = yaml.safe_load((CHART / "values.yaml").read_text())["image"].rpartition(":v")[2]
+    printed = subprocess.check_output([SERVER, "--version"], text=True)
+    assert f"Version: {version}\n" in printed, f"pin etcd {version} in tests/kubernetes/etcd/go.mod, and rebuild {SERVER}"
+
+
 def main() -> None:
+    assert_server_has_image_version()
     with tempfile.TemporaryDirectory() as directory:
         set_up_network(pathlib.Path(directory, "hosts"))
         for test in new_installation_requires_certificates, migration_keeps_data_and_quorum, volumes_without_tls_are_not_reused:

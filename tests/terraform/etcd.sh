@@ -6,8 +6,10 @@ source "$(dirname "$0")/../kubernetes/tools.sh"
 script=$(realpath "$(dirname "$0")/etcd.py")
 skip() { echo "skipped: the bundled etcd, because $*"; exit 0; }
 
+# Debian's etcd 3.4 only provides the client. Its server can refuse plain connections on a port that also serves TLS.
 "$servers_dir/install.sh" etcd || true
-for tool in etcd etcdctl helm ip unshare; do
+"$here/install.sh" etcd
+for tool in bundled-etcd etcdctl helm ip unshare; do
   has "$tool" || skip "$tool is not installed"
 done
 python=python3
