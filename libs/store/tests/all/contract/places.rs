@@ -95,6 +95,7 @@ pub async fn azure() -> Place {
 
 /// A new prefix on the server that `tests/integrations/store.sh` has started.
 pub fn external() -> Place {
+    #[allow(clippy::disallowed_methods)] // a setting of the test, not of the product
     let variable = |name: &str| std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set"));
     let url = format!("{}/{}", variable("TEST_STORE_URL"), Uuid::new_v4());
     let endpoint = Some(variable("TEST_STORE_ENDPOINT"));
