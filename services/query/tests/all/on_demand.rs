@@ -80,6 +80,19 @@ async fn small_cache_gives_the_same_answers_within_its_limit() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn short_gap_between_two_candidates_is_loaded_with_them() {
+    let corpus = Corpus::new();
+    write_large(&corpus, "a").await;
+    // The segment does not fit, so nothing is loaded in the background.
+    let node = corpus.start(with_cache(&corpus, 2 * SMALL_CACHE_BYTES)).await;
+    assert!(finds(&node, "marker_a_10_%20or%20marker_a_14_", 2).await);
+    let bytes = fs::read(cached(&corpus, "partial").pop().unwrap()).unwrap();
+    let text = String::from_utf8_lossy(&bytes);
+    assert!(text.contains("marker_a_12_ needle") && !text.contains("marker_a_50_ needle"));
+    node.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cache_follows_the_size_of_the_shard() {
     let corpus = Corpus::new();
     write_large(&corpus, "a").await;

@@ -19,6 +19,9 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 const MIN_FRAMES: usize = 16;
 /// Maximum number of frames in running requests, which bounds their memory.
 const MAX_FRAMES_IN_FLIGHT: usize = 512;
+/// Maximum number of frames that are requested ahead of their use. Requests can only be joined if
+/// they are made together, so this allows for a round of candidates in each of several shards.
+const MAX_FRAMES_AHEAD: u64 = 1024;
 /// A request counts as at least this many frames, which bounds the number of connections.
 const MIN_FRAMES_PER_REQUEST: usize = 8;
 
@@ -81,11 +84,18 @@ impl FrameBudget {
         if clock.len() > MIN_FRAMES { clock.pop_front() } else { None }
     }
 
+    /// Like `room_for_read_ahead`, but for frames that no search has asked for. Returns zero once the
+    /// cache is half full, so that they do not displace useful frames.
+    pub(super) fn room_for_gaps(&self) -> usize {
+        let is_half_full = self.num_bytes() >= self.max_bytes.load(Relaxed) / 2;
+        if is_half_full { 0 } else { self.room_for_read_ahead() }
+    }
+
     /// Returns how many more frames may be requested ahead of their use. Read-ahead is limited to a
     /// quarter of the cache, so that frames are not evicted before they are read.
     pub(super) fn room_for_read_ahead(&self) -> usize {
         let quarter = self.max_bytes.load(Relaxed) / 4 / SMALL_FRAME_BYTES as u64;
-        let limit = quarter.min(MAX_FRAMES_IN_FLIGHT as u64) as usize;
+        let limit = quarter.min(MAX_FRAMES_AHEAD) as usize;
         limit.saturating_sub(self.num_claimed.load(Relaxed))
     }
 

@@ -14,6 +14,9 @@ use std::{
 
 /// Number of concurrent requests when a file is completed in the background.
 const FILL_REQUESTS: usize = 4;
+/// Maximum number of unwanted frames that are loaded to join two requests. A request has a fixed
+/// cost in CPU time and fees, whereas a frame has only about 20 KiB in the store.
+const MAX_GAP_FRAMES: usize = 4;
 
 /// The duty to load adjacent frames. Dropping it wakes the readers, even if the task is cancelled.
 struct Claim {
@@ -65,6 +68,7 @@ impl PartialFile {
         let mut claimed: Vec<usize> = frames.filter(|frame| self.frames[*frame].claim()).collect();
         claimed.sort_unstable();
         if !is_background {
+            self.claim_gaps(&mut claimed);
             self.budget.num_claimed.fetch_add(claimed.len(), Relaxed);
         }
         let adjacent = claimed.chunk_by(|a, b| a + 1 == *b);
@@ -76,6 +80,18 @@ impl PartialFile {
             outcome: None,
         };
         requests.map(claim).collect()
+    }
+
+    /// Adds the short gaps between the `claimed` frames, which are and remain in ascending order.
+    fn claim_gaps(&self, claimed: &mut Vec<usize>) {
+        // A corrupt frame fails its whole request, so it must not be added to requests again.
+        if self.failures.lock().lasting.is_some() {
+            return;
+        }
+        let room = self.budget.room_for_gaps().saturating_sub(claimed.len());
+        let gaps = frames_in_gaps(claimed, room, |frame| self.frames[frame].is_absent());
+        claimed.extend(gaps.into_iter().filter(|frame| self.frames[*frame].claim()));
+        claimed.sort_unstable();
     }
 
     /// Writes verified frames to the file, after making room for them. This call blocks.
@@ -150,6 +166,34 @@ impl Drop for Claim {
     }
 }
 
+/// Returns up to `room` frames that close short gaps between the ascending `wanted` frames. A gap is
+/// closed completely or not at all.
+fn frames_in_gaps(wanted: &[usize], room: usize, is_absent: impl Fn(usize) -> bool) -> Vec<usize> {
+    let mut frames = Vec::new();
+    for (before, after) in wanted.iter().zip(wanted.iter().skip(1)) {
+        let gap = *before + 1..*after;
+        if gap.len() <= MAX_GAP_FRAMES.min(room - frames.len()) && gap.clone().all(&is_absent) {
+            frames.extend(gap);
+        }
+    }
+    frames
+}
+
 fn is_disk_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::frames_in_gaps;
+
+    #[test]
+    fn only_short_absent_gaps_are_closed_within_the_room() {
+        let wanted = [0, 1, 6, 12, 14];
+        assert_eq!(frames_in_gaps(&wanted, 99, |_| true), [2, 3, 4, 5, 13]);
+        assert_eq!(frames_in_gaps(&wanted, 99, |frame| frame != 4), [13]);
+        assert_eq!(frames_in_gaps(&wanted, 4, |_| true), [2, 3, 4, 5]);
+        assert_eq!(frames_in_gaps(&wanted, 3, |_| true), [13]);
+        assert!(frames_in_gaps(&wanted, 0, |_| true).is_empty());
+    }
 }
