@@ -28,6 +28,7 @@ impl SegmentBuilder {
         let places = self.keys.places();
         self.docs.iter_mut().for_each(|doc| doc.key = places[doc.key as usize]);
         self.write_path_grams()?;
+        self.sorters.clear(); // frees their buffers before memory use reaches its peak
         let Self {
             mut out, mut keys, docs, blocks, grams, options, mut words, digests, pool, ..
         } = self;

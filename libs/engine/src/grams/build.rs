@@ -16,14 +16,16 @@ use super::GramWriter;
 use crate::{EngineError, Result, layout::sections::SectionWriter, util::leb128};
 use ax_query::grams::fold;
 use std::{
+    cell::RefCell,
     cmp::Reverse,
     collections::BinaryHeap,
-    io::{BufRead, BufReader, Read, Seek, Write},
+    io::{BufRead, BufReader, Read, Seek, SeekFrom, Write},
+    ops::Range,
     path::{Path, PathBuf},
 };
 use tempfile::SpooledTempFile;
 
-/// Runs up to this size in bytes stay in memory.
+/// A builder holds runs in memory until their total size in bytes exceeds this.
 const SPOOL_BYTES: usize = 2 << 20;
 /// Size of the read buffer for each run during the merge.
 const READ_BYTES: usize = 64 << 10;
@@ -119,32 +121,53 @@ impl GramSorter {
 
 /// Collects sorted runs and merges them into a field's index. Units must ascend across runs.
 pub(crate) struct GramBuilder {
-    runs: Vec<SpooledTempFile>,
+    /// Holds all runs. A file for each run could exhaust the file descriptors in large merges.
+    file: SpooledTempFile,
+    /// The byte range of each run in `file`.
+    runs: Vec<Range<u64>>,
     scratch_dir: PathBuf,
 }
 
 impl GramBuilder {
-    /// Creates a builder that spills to anonymous files in `scratch_dir`.
+    /// Creates a builder that spills to an anonymous file in `scratch_dir`.
     pub(crate) fn new(scratch_dir: &Path) -> Self {
-        Self { runs: Vec::new(), scratch_dir: scratch_dir.to_owned() }
+        let file = tempfile::spooled_tempfile_in(SPOOL_BYTES, scratch_dir);
+        Self { file, runs: Vec::new(), scratch_dir: scratch_dir.to_owned() }
     }
 
     /// Adds a run. Its units must be greater than those in all earlier runs.
     pub(crate) fn push(&mut self, run: &[u8]) -> Result<()> {
-        let mut file = tempfile::spooled_tempfile_in(SPOOL_BYTES, &self.scratch_dir);
-        let write = file.write_all(run).and_then(|()| file.rewind());
-        write.map_err(EngineError::io(&self.scratch_dir))?;
-        self.runs.push(file);
+        self.file.write_all(run).map_err(EngineError::io(&self.scratch_dir))?;
+        let start = self.runs.last().map_or(0, |last| last.end);
+        self.runs.push(start..start + run.len() as u64);
         Ok(())
     }
 
     /// Writes the sections of `field`, whose units are `0..num_units`.
     pub(crate) fn finish(self, out: &mut SectionWriter, field: &str, num_units: u32) -> Result<()> {
-        let folder = self.scratch_dir;
-        self::merge(self.runs, out, field, num_units).map_err(|error| match error {
+        let (file, folder) = (RefCell::new(self.file), self.scratch_dir);
+        let runs = self.runs.into_iter().map(|unread| RunReader { file: &file, unread });
+        self::merge(runs, out, field, num_units).map_err(|error| match error {
             MergeError::Io(source) => EngineError::Io { path: folder, source },
             MergeError::Engine(error) => error,
         })
+    }
+}
+
+/// Reads one run from the file that all runs share.
+struct RunReader<'a> {
+    file: &'a RefCell<SpooledTempFile>,
+    unread: Range<u64>,
+}
+
+impl Read for RunReader<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
+        let len = (self.unread.end - self.unread.start).min(buffer.len() as u64) as usize;
+        let mut file = self.file.borrow_mut();
+        file.seek(SeekFrom::Start(self.unread.start))?;
+        file.read_exact(&mut buffer[..len])?;
+        self.unread.start += len as u64;
+        Ok(len)
     }
 }
 
@@ -165,14 +188,13 @@ impl From<EngineError> for MergeError {
     }
 }
 
-fn merge(
-    runs: Vec<SpooledTempFile>,
+fn merge<'a>(
+    runs: impl Iterator<Item = RunReader<'a>>,
     out: &mut SectionWriter,
     field: &str,
     num_units: u32,
 ) -> Result<(), MergeError> {
-    let mut runs: Vec<_> =
-        runs.into_iter().map(|run| BufReader::with_capacity(READ_BYTES, run)).collect();
+    let mut runs: Vec<_> = runs.map(|run| BufReader::with_capacity(READ_BYTES, run)).collect();
     let mut heads = BinaryHeap::new();
     for (i, run) in runs.iter_mut().enumerate() {
         heads.extend(next_gram(run)?.map(|gram| Reverse((gram, i))));
@@ -231,5 +253,30 @@ fn read_leb(run: &mut impl Read) -> std::io::Result<u32> {
             return Ok(value);
         }
         shift += 7;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_are_spilled_once_their_total_exceeds_the_limit() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut builder = GramBuilder::new(folder.path());
+        let mut spilled = Vec::new();
+        for byte in 0..4 {
+            builder.push(&vec![byte; SPOOL_BYTES / 2]).unwrap();
+            spilled.push(builder.file.is_rolled());
+        }
+        assert_eq!(spilled, [false, false, true, true]);
+
+        let file = RefCell::new(builder.file);
+        for byte in [2, 0, 3, 1] {
+            let unread = builder.runs[usize::from(byte)].clone();
+            let mut run = Vec::new();
+            RunReader { file: &file, unread }.read_to_end(&mut run).unwrap();
+            assert!(run == vec![byte; SPOOL_BYTES / 2], "run {byte} differs");
+        }
     }
 }

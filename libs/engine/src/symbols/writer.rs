@@ -168,8 +168,8 @@ fn write_grams(
     out: &mut SectionWriter,
     scratch_dir: &Path,
 ) -> Result<()> {
-    /// Number of units to sort at a time.
-    const UNITS_PER_RUN: usize = 1 << 15;
+    /// Number of units to sort at a time. Sorting needs about 5 KB for each unit.
+    const UNITS_PER_RUN: usize = 1 << 12;
     let mut grams = GramBuilder::new(scratch_dir);
     let mut sorter = GramSorter::new();
     for (unit, run) in order.chunks(NAMES_PER_UNIT).enumerate() {
