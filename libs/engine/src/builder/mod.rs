@@ -42,7 +42,7 @@ use tempfile::TempPath;
 /// Builds one segment.
 ///
 /// Text is written straight to the file, and postings are spilled to disk. The document table, the
-/// word index for ranking, the symbols and their positions, the syntax ranges, and one 16 MiB chunk
+/// word index for ranking, the symbols and their positions, the syntax ranges, and one chunk of text
 /// with its digests stay in memory. Memory use grows with the amount of text, which the caller must
 /// limit (64 MiB by default in the indexer; [`MergePolicy::max_bytes`](crate::MergePolicy) for
 /// merges).

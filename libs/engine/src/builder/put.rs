@@ -16,8 +16,9 @@ use crate::{
 use ax_model::DocKey;
 use bytes::Bytes;
 
-/// Bytes of text to buffer before indexing: enough to keep all cores busy, yet fit in memory.
-const CHUNK_BYTES: usize = 16 << 20;
+/// Bytes of text to buffer before indexing, for each trigram sorter. There is one sorter per core,
+/// up to four. A chunk's trigrams, words and definitions need several times its size in memory.
+const CHUNK_BYTES_PER_SORTER: usize = 4 << 20;
 /// Maximum number of documents to buffer before indexing, regardless of their size.
 const CHUNK_DOCS: usize = 1 << 15;
 /// Maximum number of documents per segment. Leaves room for sentinel values in 32 bits.
@@ -60,7 +61,8 @@ impl SegmentBuilder {
         for (doc, known) in versions {
             self.add_doc(key, number, doc, known);
         }
-        if self.pending_bytes >= CHUNK_BYTES || self.pending.len() >= CHUNK_DOCS {
+        let chunk_bytes = CHUNK_BYTES_PER_SORTER * self.sorters.len();
+        if self.pending_bytes >= chunk_bytes || self.pending.len() >= CHUNK_DOCS {
             self.flush()?;
         }
         Ok(())

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod atoms;
+mod chunks;
 mod common;
 mod compaction;
 mod conversion;
