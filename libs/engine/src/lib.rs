@@ -29,7 +29,8 @@ pub use builder::{SegmentBuilder, languages::check_names, reuse::KnownSegment};
 pub use error::EngineError;
 pub use layout::on_demand::Pager;
 pub use merge::{
-    MergePolicy, convert, merge, merge_with_reuse, plan_expunging, plan_merges, plan_settling,
+    MergePolicy, convert, merge, merge_provisional, merge_with_reuse, plan_expunging, plan_merges,
+    plan_settling,
 };
 pub use navigate::{
     Distance, FileReferences, FoundSymbols, NameAtPosition, NameClass, Nearby, Occurrence, Origin,

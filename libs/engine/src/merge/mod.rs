@@ -50,7 +50,31 @@ pub fn merge_with_reuse(
     snapshot: &Snapshot,
     range: Range<usize>,
     options: BuildOptions,
+    reuse: (Vec<Arc<KnownSegment>>, Option<Analysers>),
+    dest: &Path,
+) -> Result<BuiltSegment> {
+    rewrite(snapshot, range, options, reuse, false, dest)
+}
+
+/// Like [`merge`] without parsing, but [provisional](SegmentBuilder::put_provisional) documents stay
+/// provisional, which takes less time and memory. A text without any words also counts as
+/// provisional, so use this only if one of the segments is provisional.
+pub fn merge_provisional(
+    snapshot: &Snapshot,
+    range: Range<usize>,
+    options: BuildOptions,
+    dest: &Path,
+) -> Result<BuiltSegment> {
+    let options = BuildOptions { symbols: false, ..options };
+    rewrite(snapshot, range, options, (Vec::new(), None), true, dest)
+}
+
+fn rewrite(
+    snapshot: &Snapshot,
+    range: Range<usize>,
+    options: BuildOptions,
     (known, analysers): (Vec<Arc<KnownSegment>>, Option<Analysers>),
+    keeps_provisional: bool,
     dest: &Path,
 ) -> Result<BuiltSegment> {
     let outside =
@@ -58,8 +82,8 @@ pub fn merge_with_reuse(
     let parts = snapshot.parts.get(range.clone()).filter(|parts| !parts.is_empty());
     let parts = parts.ok_or_else(outside)?;
     let parse = options.symbols;
-    let how =
-        Copying { reparse: if parse { Reparse::Unparsed } else { Reparse::Nothing }, share: None };
+    let reparse = if parse { Reparse::Unparsed } else { Reparse::Nothing };
+    let how = Copying { reparse, share: None, keeps_provisional };
     let mut builder = SegmentBuilder::new(options)?;
     builder.reuse(known);
     builder.runs_on(if parse || analysers.is_some() {
@@ -100,7 +124,7 @@ pub fn convert(
     let part = snapshot.parts.get(place).ok_or_else(outside)?;
     let is_outdated = options.symbols && part.segment.rules() != ax_syntax::RULES_VERSION;
     let reparse = if is_outdated { Reparse::All } else { Reparse::Nothing };
-    let how = Copying { reparse, share: Some((sharding, options.shard)) };
+    let how = Copying { reparse, share: Some((sharding, options.shard)), keeps_provisional: false };
     let mut builder = SegmentBuilder::new(options)?;
     builder.tokenize_by(tokenizer);
     builder.parse_within(Duration::ZERO);
@@ -115,6 +139,8 @@ struct Copying {
     reparse: Reparse,
     /// Restricts the copy to keys that belong to this shard; `None` copies everything.
     share: Option<(Sharding, ShardId)>,
+    /// Whether documents without word statistics are copied as provisional documents.
+    keeps_provisional: bool,
 }
 
 /// Selects the documents whose definitions are not copied, so the builder must extract them again.
@@ -158,7 +184,7 @@ fn copy(part: &LiveSegment, how: Copying, builder: &mut SegmentBuilder) -> Resul
             continue;
         }
         let live = keys.docs(place).filter(|doc| part.live.has(*doc));
-        let versions = live.map(|doc| read(part, doc, how.reparse, &symbols));
+        let versions = live.map(|doc| read(part, doc, how, &symbols));
         let versions = versions.collect::<Result<Vec<_>>>()?;
         // A key with no live documents also appears in the newer segment that replaced them.
         if !versions.is_empty() {
@@ -171,7 +197,7 @@ fn copy(part: &LiveSegment, how: Copying, builder: &mut SegmentBuilder) -> Resul
 fn read(
     part: &LiveSegment,
     doc: u32,
-    reparse: Reparse,
+    Copying { reparse, keeps_provisional, .. }: Copying,
     symbols: &[(u32, DefinitionLocation)],
 ) -> Result<(Doc, Known)> {
     let segment = &part.segment;
@@ -201,7 +227,9 @@ fn read(
     };
     let is_copied = reparse == Reparse::Nothing || reparse == Reparse::Unparsed && !unparsed;
     let findings = segment.findings.of(doc).to_vec();
-    let known = Known { definitions: is_copied.then_some(known), findings, is_provisional: false };
+    let num_words = &segment.words.field(segment.words.fields.text).lengths;
+    let is_provisional = keeps_provisional && num_words.fieldnorm(doc) == 0;
+    let known = Known { definitions: is_copied.then_some(known), findings, is_provisional };
     Ok((Doc { version, text, committed_at_ms: record.committed_at_ms }, known))
 }
 

@@ -16,6 +16,7 @@ mod mask;
 mod navigate;
 mod on_demand;
 mod oracle;
+mod provisional;
 mod random_regexes;
 mod ranking;
 mod repository_facts;

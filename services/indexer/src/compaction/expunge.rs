@@ -39,7 +39,8 @@ pub(crate) async fn expunge(
         entries[place - first].expunged_to = position;
     }
     if let Some(place) = found.worst {
-        let job = Job { range: place - start..place - start + 1, parse: false, analysers: None };
+        let range = place - start..place - start + 1;
+        let job = Job { range, parse: false, analysers: None, keeps_provisional: false };
         let entry = rewriter.rewrite(segments, job, None, &manifest).await?;
         metrics::counter!("ax_indexer_weeded_docs_total").increment(dead[place - start]);
         entries[place - first] =

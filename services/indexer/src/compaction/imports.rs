@@ -23,6 +23,14 @@ pub(crate) fn is_overloaded(entries: &[SegmentEntry]) -> bool {
     entries.iter().filter(|entry| entry.is_provisional).count() > 2 * MAX_INPUTS
 }
 
+/// Returns the policy for ordinary merges. While they include provisional segments, their output is
+/// limited to half of the input of a rewrite, so that it does not make the rewrite larger.
+pub(crate) fn merge_policy(entries: &[SegmentEntry], policy: &MergePolicy) -> MergePolicy {
+    let max_bytes =
+        if is_overloaded(entries) { policy.max_bytes / 8 * 3 } else { policy.max_bytes };
+    MergePolicy { max_bytes, ..policy.clone() }
+}
+
 /// Returns the range of `entries` to rewrite now. It also includes the small segments of pushes
 /// before, between and after the provisional ones. A range that could still grow is only returned
 /// if the import `has_ended`. Segments for which `is_taken` is true are never included.
@@ -90,6 +98,13 @@ mod tests {
         assert_eq!(planned("90 1 50p 1 50p 1", true), Some(1..6));
         assert_eq!(planned("1 1 1 50p", true), Some(1..4));
         assert_eq!(planned("50p 90 50p", false), Some(0..1));
+    }
+
+    #[test]
+    fn merges_are_smaller_while_the_shard_is_overloaded() {
+        let provisional = SegmentEntry { is_provisional: true, ..entry("a", 1) };
+        let max_bytes = |num| merge_policy(&vec![provisional.clone(); num], &POLICY).max_bytes;
+        assert_eq!((max_bytes(2 * MAX_INPUTS), max_bytes(2 * MAX_INPUTS + 1)), (400, 150));
     }
 
     #[test]

@@ -38,6 +38,15 @@ pub(crate) struct Job {
     /// The analysers to run on documents that they have not processed. If `None`, existing findings
     /// are copied.
     pub analysers: Option<Analysers>,
+    /// Whether provisional documents stay provisional. If so, nothing is parsed or analysed.
+    pub keeps_provisional: bool,
+}
+
+impl Job {
+    /// Creates a job that only combines the segments, and leaves an import incomplete.
+    pub fn combining(range: Range<usize>) -> Self {
+        Self { range, parse: false, analysers: None, keeps_provisional: true }
+    }
 }
 
 /// Replaces the inputs of `merged` in `manifest`. Both the served and the rebuilding segments are
@@ -82,7 +91,7 @@ pub(crate) async fn merge(
     if let Some(unchanged) = unchanged(&rewriter, manifest.growing(), &job).await? {
         return Ok(unchanged);
     }
-    let Job { range, parse, analysers } = job;
+    let Job { range, parse, analysers, keeps_provisional } = job;
     // Also pass the preceding segment to the engine, which only preserves tombstones if there is an
     // older segment that they could apply to.
     let first = range.start.saturating_sub(1);
@@ -94,7 +103,10 @@ pub(crate) async fn merge(
     let parts = ids(&entries[range.clone()]);
     let expunged_to = expunged_together(&entries[range.clone()]);
     let copied = analysers.is_none().then(|| analysed_together(&entries[range.clone()]));
-    let job = Job { range: range.start - first..range.end - first, parse, analysers };
+    let keeps_provisional =
+        keeps_provisional && entries[range.clone()].iter().any(|entry| entry.is_provisional);
+    let range = range.start - first..range.end - first;
+    let job = Job { range, parse, analysers, keeps_provisional };
     let entry = rewriter.rewrite(segments, job, permit, &manifest).await?;
     let expunged_to = expunged_to.max(entry.range.to); // a merge expunges its own range fully
     let analysed = copied.unwrap_or(entry.analysed);
@@ -208,6 +220,9 @@ fn write(
         scratch_dir: folder,
     };
     let snapshot = Snapshot::new(segments)?;
+    if job.keeps_provisional {
+        return Ok(ax_engine::merge_provisional(&snapshot, job.range, options, &dest)?);
+    }
     Ok(ax_engine::merge_with_reuse(&snapshot, job.range, options, (known, job.analysers), &dest)?)
 }
 

@@ -158,8 +158,7 @@ impl Scheduler {
         let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {
             return Some(now + QUIET);
         };
-        let job = Job { range, parse: false, analysers: None };
-        self.merging.running = Some(self.start(manifest, job, Some(permit)));
+        self.merging.running = Some(self.start(manifest, Job::combining(range), Some(permit)));
         None
     }
 
@@ -196,7 +195,8 @@ impl Scheduler {
             .or(single.map(one));
         match (next, permit) {
             (Some(range), Some(permit)) => {
-                let job = Job { range, parse, analysers: self.analysers.now() };
+                let analysers = self.analysers.now();
+                let job = Job { range, parse, analysers, keeps_provisional: false };
                 self.parsing.running = Some(self.start(manifest, job, Some(permit)));
             }
             (Some(_), None) if self.queued.is_none() => {
@@ -214,8 +214,9 @@ impl Scheduler {
         let is_taken = |id: &SegmentId| {
             self.parsing.has(id) || self.merging.is_waiting(id, now) || reserved.contains(id)
         };
-        let range = next_merge(manifest.growing(), &self.policy, is_taken)?;
-        Some(self.start(manifest, Job { range, parse: false, analysers: None }, None))
+        let policy = imports::merge_policy(manifest.growing(), &self.policy);
+        let range = next_merge(manifest.growing(), &policy, is_taken)?;
+        Some(self.start(manifest, Job::combining(range), None))
     }
 
     /// Rewrites the first segment that contains purged text, however few of its documents are dead.
