@@ -1,4 +1,4 @@
-//! Prints the costs of compaction by workload and by parameter, as in the tables of `docs/reference/benchmarks.md`. Shards are
+//! Prints the costs of compaction by workload and by parameter, for `docs/internals/compaction.md`. Shards are
 //! simulated; the policy is the real one.
 //!
 //! `cargo run --profile dist --example compaction`

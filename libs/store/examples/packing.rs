@@ -1,4 +1,4 @@
-//! Measures the compression of segment files, for `docs/reference/benchmarks.md`.
+//! Measures the compression of segment files, for `docs/internals/engine.md`.
 //!
 //! `cargo run --profile dist --example packing -- levels FILE..` packs and unpacks them at several levels on
 //! one thread; `.. -- folder FOLDER FILE..` sends them to a store and fetches them, raw and packed, and
