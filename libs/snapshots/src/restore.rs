@@ -119,8 +119,8 @@ impl Backups {
             .await?;
         let summary = format!(
             "restored the index as of {} into {url}\n\
-             standalone server: run `ax serve` with a new data directory that has this store as \
-             its `store` subdirectory, or with this `store.url`\n\
+             standalone server: run `ax serve` with your usual configuration; if this store is \
+             DIR/store, pass `--data DIR`, and otherwise set `store.url` to it\n\
              cluster: start it with this `store.url`, `cluster.shards = {partitions}` and an empty \
              coordination store",
             time::format(snapshot.at_ms)
