@@ -31,9 +31,11 @@ use tower::ServiceExt as _;
 /// timeout, which is 10 s on GitHub.
 const PUSH_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Starts ingest in this process. The returned handle accepts push notifications.
+/// Starts ingest in this process. The returned handle accepts push notifications. `listens` is
+/// whether the caller serves `ingest.listen`, which is then published as this member's address.
 pub async fn start(
     config: &Config,
+    listens: bool,
     (cluster, store, plugins): (&Cluster, &Store, &Plugins),
     log: &Arc<dyn ChangeLog>,
     work: &mut JoinSet<()>,
@@ -68,15 +70,11 @@ pub async fn start(
     super::purge::start_for_ingest(config, cluster, &holder, handle.clone());
     let stop = shutdown.clone();
     work.spawn(service.with_filters(plugins::filters(plugins)).run(stop));
-    let member =
-        Member { id: holder, ..super::member(config, Role::Ingest, "ingest", http(config)) };
+    let http = if listens { format!("http://{}", config.ingest.listen) } else { String::new() };
+    let member = Member { id: holder, ..super::member(config, Role::Ingest, "ingest", http) };
     let drain = on_drain(cluster, &member.id, shutdown);
     work.spawn(stay_member(cluster.clone(), member, ttl, shutdown.clone()));
     Ok((handle, drain))
-}
-
-fn http(config: &Config) -> String {
-    format!("http://{}", config.ingest.listen)
 }
 
 /// Maintains this process's cluster membership, which is used by `ax status`, rebalancing and
@@ -112,7 +110,7 @@ pub async fn run(started: Started) -> Result<(), CodedError> {
     let Backends { cluster, store, .. } = connected;
     let plugins = plugins::start(&config, &store, &cluster, &[World::Filter]);
     let (handle, drain) =
-        start(&config, (&cluster, &store, &plugins), &log, &mut work, &shutdown).await?;
+        start(&config, true, (&cluster, &store, &plugins), &log, &mut work, &shutdown).await?;
     let routes = webhook_routes(&config, handle);
     let _ = pushes.set(routes.merge(super::history::routes(&config, &cluster, &plugins))); // set only here
     while work.join_next().await.is_some() {}

@@ -112,6 +112,7 @@ pub async fn start_local(
     let mut settings = settings(config, shape)?;
     (settings.local_only, settings.is_member) = (true, true);
     settings.grpc = None;
+    settings.advertise_grpc.clear();
     settings.plugins = Some(plugins.clone());
     settings.drain = Duration::ZERO; // there is no other node to fail over to
     settings.manifest_dir = None; // the store is in the same data directory

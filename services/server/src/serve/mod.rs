@@ -115,9 +115,15 @@ async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> 
             shutdown.clone(),
         ));
     }
-    let (pushes, _) =
-        roles::ingest::start(&config, (cluster, store, &plugins), log, &mut work, &shutdown)
-            .await?;
+    let (pushes, _) = roles::ingest::start(
+        &config,
+        takes_pushes(&config),
+        (cluster, store, &plugins),
+        log,
+        &mut work,
+        &shutdown,
+    )
+    .await?;
     register(cluster, store, &args.repos).await?;
     let query = roles::query::start_local(
         &config,
@@ -139,6 +145,11 @@ async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> 
     Ok(())
 }
 
+/// Checks whether the server listens on `ingest.listen`, which it needs only for webhooks.
+fn takes_pushes(config: &Config) -> bool {
+    !config.ingest.webhook_secret.is_empty()
+}
+
 /// Listens for push webhooks if a webhook secret is configured.
 async fn take_pushes(
     config: &Config,
@@ -146,7 +157,7 @@ async fn take_pushes(
     work: &mut JoinSet<()>,
     shutdown: &CancellationToken,
 ) -> Result<(), CodedError> {
-    if config.ingest.webhook_secret.is_empty() {
+    if !takes_pushes(config) {
         return Ok(());
     }
     let listener = roles::ops::bind("ingest.listen", &config.ingest.listen).await?;

@@ -56,3 +56,35 @@ async fn status_shows_disk_and_store_usage() {
     });
     printed.await.unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn standalone_server_lists_only_addresses_that_it_listens_on() {
+    let webhooks = format!("127.0.0.1:{}", ax_harness::free_port().unwrap());
+    let with_webhooks = [
+        ("AX_INGEST__WEBHOOK_SECRET", "a-long-secret-for-this-test"),
+        ("AX_INGEST__LISTEN", webhooks.as_str()),
+    ];
+    let without_webhooks = [("AX_QUERY__ADVERTISE", "http://127.0.0.1:1")];
+    for (variables, ingest) in
+        [(&without_webhooks[..], String::new()), (&with_webhooks[..], format!("http://{webhooks}"))]
+    {
+        let folder = tempfile::tempdir().unwrap();
+        let mut server = Standalone::spawn(folder.path(), &[], variables).await.unwrap();
+        server.ready().await.unwrap();
+        let members = eventually(MEASURED_WITHIN, "all roles are members", async || {
+            let status = server.api().get_ok("/api/v1/status", &[]).await?;
+            let members = status["members"].as_array().context("there are no members")?;
+            ensure!(members.len() == 4, "{members:?}");
+            Ok(members.clone())
+        });
+        for member in members.await.unwrap() {
+            let http = match member["role"].as_str().unwrap() {
+                "query" => server.api().base(),
+                "ingest" => ingest.as_str(),
+                _ => "",
+            };
+            assert_eq!(member["http"], http, "{member}");
+            assert_eq!(member["grpc"], "", "{member}");
+        }
+    }
+}
