@@ -33,7 +33,7 @@ endif
 PLANTED := tests/planted/build.sh $(if $(RELEASE),--release) && $(TARGET)/planted/simulate
 
 .DEFAULT_GOAL := help
-.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint reference docs deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-terraform test-rights test-integrations watch watch-down pictures lighthouse bench bench-server bench-scale bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint reference docs deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-terraform test-rights test-integrations watch watch-down pictures lighthouse bench bench-server bench-scale bench-navigation bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -172,6 +172,9 @@ bench-server: dist ## Benchmark a full server over HTTP on the Linux 6.1 source;
 bench-scale: $(if $(AX_BIN),,dist) ## Benchmark 10 GB of source in 10,000 repositories (takes hours): ARGS=--help lists the options
 	@tests/servers/install.sh tools >&2
 	@tests/bench/scale.py $(or $(AX_BIN),$(DIST)) $(ARGS)
+
+bench-navigation: $(if $(AX_BIN),,dist) ## Score definitions and references against compilers: ARGS=--help lists the options
+	@tests/bench/navigation.py accuracy $(or $(AX_BIN),$(DIST)) $(ARGS)
 
 bench-quorum: ## Measure quorum failover time when the leader is killed, paused or partitioned: FAULTS=200
 	@tests/servers/install.sh build

@@ -13,6 +13,7 @@ const FILES: &[&str] = &[
     "ax/jobs/v1/jobs.proto",
     "ax/manifest/v1/manifest.proto",
     "ax/plugins/v1/plugins.proto",
+    "ax/scip/v1/stored.proto",
     "ax/search/v1/answer.proto",
     "ax/search/v1/explain.proto",
     "ax/search/v1/history.proto",
@@ -24,6 +25,10 @@ const FILES: &[&str] = &[
 
 const AS_JSON: &str = "#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)] \
     #[serde(default, deny_unknown_fields)]";
+
+/// For messages in API responses, which a newer server may extend.
+const AS_RESPONSE: &str = "#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)] \
+    #[serde(default)] #[schemars(!default)]";
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let root = Path::new("../../proto");
@@ -46,6 +51,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .btree_map(".ax.connections")
         .message_attribute(".ax.connections", AS_JSON)
         .message_attribute(".ax.access.v1.Grant", AS_JSON)
+        .message_attribute(".ax.search.v1.FileDiff", AS_RESPONSE)
+        .message_attribute(".ax.search.v1.DiffHunk", AS_RESPONSE)
         .compile_protos(&files, &[root.to_path_buf()])?;
     Ok(())
 }

@@ -143,7 +143,7 @@ visit("the keyboard leads from an unknown address to the manual", "/nowhere", {}
 visit("results and exports omit the copies that the reader may not read", "/?q=load_orders", {}, async ({ page, texts }) => {
   assert.deepEqual(await texts("a.path, .also summary"), ["orders.ipynb"]);
   assert.match(await (await fetch(page.url(), { headers: admin })).text(), /Also in 1 identical copy/);
-  const url = await page.$eval(".export a", (link) => link.href);
+  const url = await page.$eval(".export a[href*='format=csv']", (link) => link.href);
   const exported = async (headers) => (await (await fetch(url, { headers })).text()).match(/^"(shop|hidden)"/gm).toSorted();
   assert.deepEqual([await exported(reader), await exported(admin)], [['"shop"'], ['"hidden"', '"shop"']]);
 });

@@ -30,7 +30,20 @@ commit("shop", "Begin", {
 });
 git("shop", "branch", "dev");
 commit("many", "Begin", Object.fromEntries(range(400).map((n) => [`f${n}.${n < 130 ? "py" : "c"}`, "needle = 1;\n\n\n\n".repeat(8)])));
-const server = await serve({ shop: `${folder}/shop`, many: `${folder}/many` });
+commit("bank", "Begin", {
+  "go.mod": "module example.org/bank\n",
+  "vault.go": "package bank\n\ntype Vault struct{}\n\n// Lock closes the <b>door</b>.\nfunc (v Vault) Lock(hours int) {}\n",
+  "night.go": 'package bank\n\nimport "outside.org/guard"\n\nfunc night(v Vault) {\n\tv.Lock(8)\n\tguard.Lock()\n}\n',
+  "other.go": "package bank\n\nfunc other() {\n\tunknown().Lock(1)\n}\n",
+});
+git("bank", "checkout", "-qb", "later");
+commit("bank", "Move", { "other.go": "package bank\n\n// Moved.\nfunc other() {\n}\n" });
+git("bank", "checkout", "-q", "main");
+commit("teller", "Begin", {
+  "go.mod": "module example.org/teller\n\nrequire example.org/bank v1.0.0\n",
+  "day.go": 'package teller\n\nimport "example.org/bank"\n\nfunc day(v bank.Vault) {\n\tv.Lock(1)\n}\n',
+});
+const server = await serve(Object.fromEntries(["shop", "many", "bank", "teller"].map((name) => [name, `${folder}/${name}`])));
 const browser = await launch();
 after(() => Promise.all([browser.close(), server.stop()]));
 
@@ -196,6 +209,56 @@ visit("a click or keys show definitions and uses", `${FILE}#L150`, {}, async ({ 
   await see("#L150:focus");
 });
 
+const NIGHT = "/file?repo=bank&path=night.go";
+
+visit("the panel shows certainties and filters references", NIGHT, {}, async ({ page, see, texts }) => {
+  const filter = (label) => page.click(`#panel .filters a:text-is('${label}')`).then(() => see(`#panel [aria-current]:text-is('${label}'):focus`));
+  await page.click("#L6 >> text=Lock");
+  await see("#panel .names .tag.resolved");
+  assert.deepEqual(await texts("#panel h2 :is(.path, .tag)"), ["night.go", "resolved", "other.go", "name match", "vault.go", "resolved", "day.go", "resolved"]);
+  await filter("at least resolved");
+  assert.deepEqual(await texts("#panel .path"), ["night.go", "vault.go", "day.go"]);
+  await filter("bank");
+  assert.deepEqual(await texts("#panel .path"), ["night.go", "vault.go"]);
+  await page.click("#L7 >> text=Lock");
+  await see("#panel .box:has-text('Defined in outside.org/guard, which is not indexed.')");
+});
+
+visit("the panel stays open while stepping through references in several files", NIGHT, {}, async ({ page, see, press, follow }) => {
+  const isAt = (path, line) => Promise.all([see(`.bar h1:has-text('${path}')`), see(`#L${line}.on`), see(`#panel article:has-text('${path}') [aria-current]`)]);
+  await page.click("#L6 >> text=Lock");
+  await follow(() => page.click("#panel .row:has-text('unknown') code"));
+  await isAt("other.go", 4);
+  await follow(() => press("]"));
+  await isAt("vault.go", 6);
+  await follow(() => page.click("[aria-label='Next reference']"));
+  await isAt("day.go", 6);
+  await press("]");
+  await see("#status:has-text('No more references')");
+  await follow(() => press("["));
+  await isAt("vault.go", 6);
+  await press("Escape");
+  await follow(() => page.reload());
+  assert.equal(await page.isVisible("#panel"), false);
+});
+
+visit("a hover shows the signature and the doc comment", NIGHT, {}, async ({ page, see, press, texts }) => {
+  const expected = ["func (v Vault) Lock(hours int)", "Lock closes the <b>door</b>.", "resolved bank · vault.go:6"];
+  await page.hover("#L6 >> text=Lock");
+  await see("#hover");
+  assert.deepEqual(await texts("#hover > *"), expected);
+  assert.deepEqual(await violations(page), []);
+  await press("Escape");
+  assert.equal(await page.isVisible("#hover"), false);
+  await page.click("#L6 > a");
+  await press("ArrowLeft");
+  await see("#hover:has-text('closes the')");
+});
+
+visit("a definition that is on two branches is listed once", "/symbols?q=other+repo:bank", {}, async ({ texts }) => {
+  assert.deepEqual(await texts("#summary, .names .tag"), ["1 definition", "function", "main", "later"]);
+});
+
 visit("outline, tree, breadcrumbs and branches", FILE, {}, async ({ page, see, follow, texts }) => {
   await page.click("#outline >> text=use_300");
   await see("#L300.on");
@@ -237,12 +300,38 @@ visit("a permanent link outlives a push; blame and history", "/file?repo=shop&pa
   await open(link);
   assert.deepEqual(await texts(".on code"), ["second"]);
   await follow(() => page.click("text=Show the current version"));
-  for (const view of ["Blame", "History"]) {
-    await follow(() => page.click(`text=${view}`));
-    assert.deepEqual((await texts(".commit a")).map((it) => it.slice(9)), ["Put a line on top", "Begin"]);
-  }
+  await follow(() => page.click("text=Blame"));
+  assert.deepEqual(await texts(".origin a:not(.before)"), ["Put a line on top", "Begin"]);
+  const [origin, row] = await Promise.all([page.locator(".origin").last().boundingBox(), page.locator("#L2").boundingBox()]);
+  assert.ok(origin.y === row.y && origin.x + origin.width <= row.x + 1, "the commit is beside its first line");
+  await follow(() => page.click("[aria-label='Blame before this change']"));
+  assert.deepEqual(await texts(".origin a"), ["Begin"]);
+  await follow(() => page.click("text=Show the current version"));
+  await follow(() => page.click("text=History"));
+  assert.deepEqual((await texts(".commit a")).map((it) => it.slice(9)), ["Put a line on top", "Begin"]);
   await follow(() => page.click("text=Begin"));
+  assert.deepEqual(await texts(".added code"), ["first", "second"]);
+  await follow(() => page.click(".diff .path"));
   assert.deepEqual(await texts("#source code"), ["first", "second"]);
+  await open("/tree?repo=shop");
+  await follow(() => page.click("#history >> text=Compare"));
+  await page.fill("[name=base]", "HEAD~");
+  await follow(() => press("Enter"));
+  assert.deepEqual(await texts(".added code"), ["zeroth"]);
+});
+
+visit("a trend leads from a search to the matches at a date", "/?q=guard.Lock", {}, async ({ page, see, follow, open, texts }) => {
+  await follow(() => page.click(".export >> text=Trend"));
+  await see("svg.chart .s0 circle");
+  assert.deepEqual((await texts(".trend td")).map((it) => it.trim()), ["bank", "0", "1", "+1"]);
+  const csv = await page.request.get(new URL(await page.getAttribute("text=Download CSV", "href"), page.url()).href);
+  assert.match(await csv.text(), /,"bank","'?\w{40}",1,1\r\n/);
+  await follow(() => page.click(".trend td a"));
+  await see("article.file .tag:has-text('commit ')");
+  assert.deepEqual(await texts("article.file .path"), ["night.go"]);
+  await open("/?q=unknown+repo:bank+rev:later~1");
+  await follow(() => page.click("article.file .path"));
+  await see("#source mark");
 });
 
 visit("t finds a file by a few letters", FILE, {}, async ({ page, see, press, follow }) => {
@@ -288,6 +377,8 @@ const EVERY_PAGE = [
   "/docs", "/docs/errors.md", "/docs/guides/web-ui.md", "/docs?q=snapshot", "/docs/missing.md", "/nowhere",
   "/", "/?q=parse_config+lang:rust", "/?q=needle+select:repo", "/?q=lnag:c", "/?q=NEEDLE", "/symbols?q=parse", "/files?q=conf",
   "/name?symbol=parse_config", "/tree?repo=shop", "/log?repo=shop&path=src/main.rs", `${FILE}&blob=${"1".repeat(40)}`,
+  "/log?repo=shop", "/commit?repo=shop", "/compare?repo=shop&base=HEAD~", "/compare?repo=shop&base=missing",
+  "/trend", "/trend?q=lock", "/trend?q=lock&since=soon", "/?q=parse_config+rev:main~0",
   "/file?repo=shop&path=src/main.rs&q=parse&blame=true",
 ];
 

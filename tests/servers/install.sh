@@ -75,12 +75,13 @@ install_network() {
 }
 
 # ripgrep is the oracle that search results are compared with; setpriv (util-linux) ties a server's
-# life to its test's. Vim runs the recipe of the editors guide, and script (bsdutils) provides a terminal for the pager.
+# life to its test's. Vim and Neovim run the recipes of the editor guides, and script (bsdutils) provides a terminal for the pager.
 install_tools() {
   has rg || packages '5 s' ripgrep
   has git || packages '10 s' git
   has setpriv || packages '5 s' util-linux
   has vim || packages '10 s' vim
+  has nvim || packages '10 s' neovim
   has script || packages '5 s' bsdutils
 }
 

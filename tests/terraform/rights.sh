@@ -88,6 +88,7 @@ git init -q "$repository"
 for i in {1..70}; do head -c 380000 /dev/urandom | base64 >"$repository/$i.txt"; done
 head -c 600000 /dev/urandom | base64 >"$repository/large.txt"
 echo 'fn anchor() {}' >"$repository/a.rs"
+cp -r "$root/tests/e2e/testdata/scip/money/src" "$repository"
 commit first
 "$ax" repos add "$repository" --wait
 await 'the first file' "$ax" search anchor
@@ -97,6 +98,7 @@ for i in {1..10}; do echo "fn step$i() {}" >"$repository/b.rs"; commit "$i"; awa
 # A change that was set aside is put back, which removes it from the list.
 put /g1/s00003/quarantine/00000000000000000077.pb "$root/libs/store/testdata/quarantined-v1.pb"
 "$ax" replay 3 77
+(cd "$repository" && "$ax" scip upload "$root/tests/e2e/testdata/scip/money/index.scip" --commit HEAD --root .)
 "$ax" snapshot create once
 "$ax" restore once
 "$ax" generation drop

@@ -41,14 +41,18 @@ query:
   {{- end }}
   {{- if eq .Values.mode "cluster" }}
   grpc_listen: {{ printf "%s:7081" $any | quote }}
-  {{- /* Ingest uses plain HTTP, so with TLS between nodes, history is left for the operator to enable. */}}
-  {{- if and .Values.adminToken.enabled (not .Values.certificates.cluster.existingSecret) }}
+  {{- if include "automatosx.historyTLS" . }}
+  history_urls: ["mtls://{{ include "automatosx.workload" (list . "history") }}:7082"]
+  {{- else if .Values.adminToken.enabled }}
   history_urls: ["http://{{ include "automatosx.workload" (list . "history") }}:7083"]
   {{- end }}
   {{- end }}
   cache_bytes: {{ max 67108864 (int64 (mulf $share (float64 $size))) }}
 ingest:
   listen: {{ printf "%s:7083" $any | quote }}
+  {{- if include "automatosx.historyTLS" . }}
+  history_listen: {{ printf "%s:7082" $any | quote }}
+  {{- end }}
   {{- with .Values.gitCredentials.existingSecret }}
   credentials_file: /etc/automatosx/git/{{ $.Values.gitCredentials.key }}
   {{- end }}

@@ -68,6 +68,11 @@ helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace 
 {{ if .Values.certificates.query.existingSecret }}https{{ else }}http{{ end }}
 {{- end }}
 
+{{/* Non-empty if query nodes request history from ingest over mutual TLS. */}}
+{{- define "automatosx.historyTLS" -}}
+{{ if and (eq .Values.mode "cluster") .Values.adminToken.enabled .Values.certificates.cluster.existingSecret }}true{{ end }}
+{{- end }}
+
 {{/* The name of the search service within the cluster. */}}
 {{- define "automatosx.host" -}}
 {{ include "automatosx.fullname" . }}.{{ .Release.Namespace }}.svc

@@ -68,7 +68,7 @@ spec:
       {{- end }}
     {{- end }}
     {{- if eq $role "ingest" }}
-    - ports: [{port: 7083}]
+    - ports: [{port: 7083}{{ if include "automatosx.historyTLS" $ }}, {port: 7082}{{ end }}]
       from: [{podSelector: {matchLabels: {{ include "automatosx.selector" (list $ "query") | fromYaml | toJson }}}}]
     {{- end }}
     {{- if eq $role "query" }}
@@ -92,7 +92,7 @@ spec:
         {{- end }}
     {{- end }}
     {{- if eq $role "query" }}
-    - ports: [{port: 7083}]
+    - ports: [{port: 7083}{{ if include "automatosx.historyTLS" $ }}, {port: 7082}{{ end }}]
       to: [{podSelector: {matchLabels: {{ include "automatosx.selector" (list $ "ingest") | fromYaml | toJson }}}}]
     - ports: [{port: 7081}]
       to: [{podSelector: {matchLabels: {{ include "automatosx.selector" (list $ $role) | fromYaml | toJson }}}}]

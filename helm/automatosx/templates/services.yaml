@@ -101,4 +101,7 @@ spec:
   selector: {{- include "automatosx.selector" (list . "ingest") | nindent 4 }}
   ports:
     - {name: http, port: 7083, targetPort: http}
+    {{- if include "automatosx.historyTLS" . }}
+    - {name: tls, port: 7082}
+    {{- end }}
 {{- end }}

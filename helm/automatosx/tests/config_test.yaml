@@ -12,6 +12,14 @@ tests:
       - matchRegex: {path: 'data["ax.toml"]', pattern: '(?m)^endpoints = \["http://trial-etcd:2379"\]$'}
       - matchRegex: {path: 'data["ax.toml"]', pattern: '(?m)^\[changes\.kafka\]\n"client\.rack" = "1"$'}
 
+  - it: requests history over mutual TLS if the nodes have a certificate
+    values: [../examples/trial.yaml]
+    set: {certificates.cluster.existingSecret: nodes}
+    documentSelector: {path: kind, value: ConfigMap}
+    asserts:
+      - matchRegex: {path: 'data["ax.toml"]', pattern: '(?m)^history_listen = ":7082"$'}
+      - matchRegex: {path: 'data["ax.toml"]', pattern: '(?m)^history_urls = \["mtls://.*-history:7082"\]$'}
+
   - it: declares keys
     set:
       keys.ci: {hashes: ["01010101:abababababababababababababababababababababababababababababababab"], scope: ingest}

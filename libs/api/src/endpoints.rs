@@ -7,13 +7,18 @@ use crate::{
     },
     cluster::{DrainBody, DrainedBody, DrainingBody, GenerationsBody, RebuildsBody},
     connections::{ConnectionBody, ConnectionsBody, NewConnection},
-    navigate::{DefinitionsBody, ReferencesBody, SymbolsBody},
+    history::{BlameBody, CommitsBody, DiffBody},
+    navigate::{
+        DefinitionsBody, HoverBody, ImplementationsBody, OutlineBody, ReferencesBody, SymbolsBody,
+    },
     repos::{FileTextBody, KnownRepository, ListBody, RegisterBody, SkippedBody},
+    scip::{ScipUploadBody, ScipUploadsBody},
     search::AnswerBody,
     sets::{NewSet, SetBody, SetDetails, SetsBody},
     snapshots::{SnapshotDetails, SnapshotList},
     status::{ReplayedBody, StatusBody},
     storage::StorageBody,
+    trend::TrendBody,
 };
 use ax_proto::{
     connections::{ConnectionRequest, ConnectionTask},
@@ -53,8 +58,23 @@ crate::endpoints! {
     FIND_DEFINITIONS: "findDefinitions", Get "/api/v1/definitions", () => DefinitionsBody;
     /// Find references to `symbol`, or to the symbol at a position
     FIND_REFERENCES: "findReferences", Get "/api/v1/references", () => ReferencesBody;
+    /// Find the implementations of the type or method at a position
+    FIND_IMPLEMENTATIONS: "findImplementations", Get "/api/v1/implementations",
+        () => ImplementationsBody;
+    /// Get the signature and documentation of the symbol at a position
+    GET_HOVER: "getHover", Get "/api/v1/hover", () => HoverBody;
+    /// List the definitions in a file
+    GET_OUTLINE: "getOutline", Get "/api/v1/outline", () => OutlineBody;
     /// Get the text of a file
     GET_FILE: "getFile", Get "/api/v1/file", () => FileTextBody;
+    /// List the commits of a repository, a directory or a file
+    LIST_COMMITS: "listCommits", Get "/api/v1/commits", () => CommitsBody;
+    /// Get the changes in a commit, or between two revisions
+    GET_DIFF: "getDiff", Get "/api/v1/diff", () => DiffBody;
+    /// Get the commit that last changed each line of a file
+    GET_BLAME: "getBlame", Get "/api/v1/blame", () => BlameBody;
+    /// Count the matches of a query at a series of dates
+    GET_TREND: "getTrend", Get "/api/v1/trend", () => TrendBody;
     /// List repositories, sorted by name
     LIST_REPOSITORIES: "listRepositories", Get "/api/v1/repos", () => ListBody;
     /// Register a repository
@@ -65,6 +85,13 @@ crate::endpoints! {
     REMOVE_REPOSITORY: "removeRepository", Delete "/api/v1/repos/{id}", () => KnownRepository;
     /// List the files whose text is not indexed, sorted by path
     LIST_SKIPPED: "listSkipped", Get "/api/v1/repos/{id}/skipped", () => SkippedBody;
+    /// List a repository's SCIP uploads, newest first
+    LIST_SCIP_UPLOADS: "listScipUploads", Get "/api/v1/scip/uploads", () => ScipUploadsBody;
+    /// Upload the list of a commit's files, followed by a SCIP index of that commit
+    UPLOAD_SCIP: "uploadScip", Post "/api/v1/scip/uploads", () => ScipUploadBody;
+    /// Remove a SCIP upload
+    REMOVE_SCIP_UPLOAD: "removeScipUpload", Delete "/api/v1/scip/uploads/{upload}",
+        () => ScipUploadBody;
     /// List the repository sets that the caller may use
     LIST_SETS: "listSets", Get "/api/v1/sets", () => SetsBody;
     /// Add or replace a repository set

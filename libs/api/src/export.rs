@@ -4,7 +4,7 @@ use crate::search::{FileBody, GroupBody, LineBody};
 use serde::Serialize;
 
 /// The byte order mark, without which spreadsheets do not detect UTF-8.
-const BOM: &str = "\u{feff}";
+pub(crate) const BOM: &str = "\u{feff}";
 
 /// The words that a spreadsheet accepts in a number, date or time, such as the `e` of an exponent.
 /// Months and days of the week may be abbreviated.
@@ -111,7 +111,7 @@ fn csv_row(row: &Row<'_>) -> String {
 }
 
 /// Quotes a cell. Quotes alone do not stop a spreadsheet from evaluating or converting the text.
-fn text_cell(text: &str) -> String {
+pub(crate) fn text_cell(text: &str) -> String {
     let escaped = escape_formulas(text);
     let mark = if looks_like_value(text) && !escaped.starts_with('\'') { "'" } else { "" };
     format!("\"{mark}{}\"", escaped.replace('"', "\"\""))

@@ -28,14 +28,18 @@ pub mod error;
 pub mod explain;
 pub mod export;
 pub mod health;
+pub mod history;
 pub mod navigate;
 pub mod params;
+pub mod patch;
 pub mod repos;
+pub mod scip;
 pub mod search;
 pub mod sets;
 pub mod snapshots;
 pub mod status;
 pub mod storage;
+pub mod trend;
 
 pub use endpoint::{Endpoint, Method, count_path_parameters};
 

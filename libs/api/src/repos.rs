@@ -177,7 +177,8 @@ pub struct RegisterBody {
     /// Name of the repository. Derived from `source` by default.
     #[serde(default)]
     pub name: Option<String>,
-    /// Globs of the branches to index. Defaults to all branches, up to `ingest.max_branches`.
+    /// Globs of the branches to index. Defaults to all branches, up to `ingest.max_branches`. A glob
+    /// that starts with `refs/tags/` adds tags.
     #[serde(default)]
     pub branches: Vec<String>,
     /// Whether the repository is declared in a file passed to `ax repos apply`.

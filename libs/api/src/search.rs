@@ -29,6 +29,10 @@ pub struct FileBody {
     pub branch: String,
     /// All branches that contain this version of the file.
     pub branches: Vec<String>,
+    /// ID of the searched commit, if `rev:` names a revision that is not indexed. `branches` is then
+    /// empty.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub commit: String,
     /// Path of the file within the repository.
     pub path: String,
     /// Language of the file. Empty if unknown.

@@ -168,6 +168,9 @@ pub struct PublishedBody {
     pub warning: String,
     /// Segments that are missing or corrupt in the object store, and have not been repaired yet.
     pub damaged_segments: Vec<String>,
+    /// Bytes of text whose symbol definitions are being extracted again after an upgrade. The old
+    /// definitions are served in the meantime.
+    pub outdated_bytes: u64,
     /// Number of the rebuild that produced the current segments. Zero if never rebuilt.
     pub rebuilt: u64,
     /// The rebuild in progress, if any.

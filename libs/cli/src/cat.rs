@@ -4,7 +4,10 @@ use crate::{
     ServerArgs,
     output::{branches::BranchNotes, pager::Pager, written},
 };
-use ax_api::{endpoints::GET_FILE, repos::FileTextBody};
+use ax_api::{
+    endpoints::{GET_FILE, GET_REPOSITORY},
+    repos::FileTextBody,
+};
 use ax_client::{ApiError, Client, Reply};
 use ax_model::Code;
 use ax_terminal::out::{line, visible};
@@ -17,11 +20,15 @@ use std::{
 /// Arguments of `ax cat`.
 #[derive(Debug, Args)]
 pub struct CatArgs {
-    /// File to print, as `ax search` names it: `REPO:PATH` or `REPO@BRANCH:PATH`.
+    /// File to print, as `ax search` names it: `REPO:PATH` or `REPO@BRANCH:PATH`. You can
+    /// also give a revision instead of the branch, as for `--rev`.
     pub file: String,
     /// Branch to read. By default, this is the default branch, or another branch that has the file.
     #[arg(long, value_name = "NAME")]
     pub branch: Option<String>,
+    /// Read an earlier revision from git: a commit ID, a tag, a date, or a branch with `~N` or `^N`.
+    #[arg(long, value_name = "REV", conflicts_with = "branch")]
+    pub rev: Option<String>,
     /// Print the text and metadata as one JSON object.
     #[arg(long)]
     pub json: bool,
@@ -60,9 +67,18 @@ async fn fetch(api: &Client, args: &CatArgs) -> Result<(Reply<FileTextBody>, boo
     let mut first_error = None;
     for (repo, branch, path) in readings(&args.file) {
         let branch = args.branch.as_deref().or(branch);
-        let request = api.call(GET_FILE, []).query("repo", repo).query("path", path);
-        match request.query_opt("branch", branch).send().await {
-            Ok(file) => return Ok((file, branch.is_some())),
+        let request = || api.call(GET_FILE, []).query("repo", repo).query("path", path);
+        let mut result =
+            request().query_opt("rev", args.rev.as_ref()).query_opt("branch", branch).send().await;
+        // A branch's name can look like a tag or a commit ID, so the branch is tried first.
+        if let Some(name) = branch.filter(|_| args.branch.is_none())
+            && result.as_ref().is_err_and(|it| it.is(Code::UnknownFile))
+            && !is_indexed_branch(api, repo, name).await?
+        {
+            result = request().query("rev", name).send().await;
+        }
+        match result {
+            Ok(file) => return Ok((file, branch.is_some() || args.rev.is_some())),
             Err(error) if error.is(Code::UnknownRepository) => {
                 first_error = first_error.or(Some(error));
             }
@@ -73,9 +89,14 @@ async fn fetch(api: &Client, args: &CatArgs) -> Result<(Reply<FileTextBody>, boo
     Err(first_error.unwrap_or_else(|| ApiError::Aborted(usage())))
 }
 
+async fn is_indexed_branch(api: &Client, repo: &str, name: &str) -> Result<bool, ApiError> {
+    let repo = api.call(GET_REPOSITORY, [repo]).send().await?;
+    Ok(repo.branches.iter().any(|branch| branch.name == name))
+}
+
 /// Lists the ways to split `file` into a repository, a branch and a path. There can be several,
 /// because a repository's name may contain `@`, or the colon of a port.
-fn readings(file: &str) -> Vec<(&str, Option<&str>, &str)> {
+pub(crate) fn readings(file: &str) -> Vec<(&str, Option<&str>, &str)> {
     let mut all = Vec::new();
     for (colon, _) in file.match_indices(':').take(2) {
         let (name, path) = (&file[..colon], &file[colon + 1..]);

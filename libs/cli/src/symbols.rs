@@ -22,7 +22,8 @@ use std::process::ExitCode;
 #[derive(Debug, Args)]
 pub struct SymbolsArgs {
     /// Symbol name, in the same syntax as `sym:`. Use a substring, optionally anchored with `^` and
-    /// `$`, or a `/regex/`. You can add filters such as `file:` after it.
+    /// `$`, a qualified name such as `Store::open`, or a `/regex/`. You can add filters such as
+    /// `file:` after it.
     #[arg(required = true)]
     pub query: Vec<String>,
     /// Search only the repository with this exact name.

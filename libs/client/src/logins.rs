@@ -18,9 +18,17 @@ pub fn token() -> Option<OsString> {
 
 /// Returns the current user's configuration directory for `ax`.
 pub fn user_config_dir() -> Option<PathBuf> {
-    let given =
-        std::env::var_os("XDG_CONFIG_HOME").map(PathBuf::from).filter(|it| it.is_absolute());
-    Some(given.or_else(|| Some(std::env::home_dir()?.join(".config")))?.join("automatosx"))
+    user_dir("XDG_CONFIG_HOME", ".config")
+}
+
+/// Returns the current user's cache directory for `ax`.
+pub fn user_cache_dir() -> Option<PathBuf> {
+    user_dir("XDG_CACHE_HOME", ".cache")
+}
+
+fn user_dir(variable: &str, in_home: &str) -> Option<PathBuf> {
+    let given = std::env::var_os(variable).map(PathBuf::from).filter(|it| it.is_absolute());
+    Some(given.or_else(|| Some(std::env::home_dir()?.join(in_home)))?.join("automatosx"))
 }
 
 /// Returns the saved key for a server.

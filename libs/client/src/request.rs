@@ -91,6 +91,16 @@ impl<Response: DeserializeOwned> Request<'_, (), Response> {
         Reply::from_json(self.untyped.json(json!({})).await?)
     }
 
+    /// Sends a request whose body is not JSON.
+    pub async fn send_bytes(
+        self,
+        media_type: &'static str,
+        body: Vec<u8>,
+    ) -> Result<Reply<Response>, ApiError> {
+        let request = self.header("content-type", media_type).untyped;
+        Reply::from_json(request.client.json(request.without_body()?.body(body)).await?)
+    }
+
     /// Sends the request and returns the unread response, for an event stream or a body that is
     /// not JSON.
     pub async fn stream(self) -> Result<reqwest::Response, ApiError> {
@@ -99,11 +109,16 @@ impl<Response: DeserializeOwned> Request<'_, (), Response> {
 }
 
 impl UntypedRequest<'_> {
-    fn build(&self, body: &Value) -> Result<reqwest::RequestBuilder, ApiError> {
+    fn without_body(&self) -> Result<reqwest::RequestBuilder, ApiError> {
         let mut request = self.client.start(self.method, &self.path, &self.query)?;
         for (name, value) in &self.headers {
             request = request.header(*name, value);
         }
+        Ok(request)
+    }
+
+    fn build(&self, body: &Value) -> Result<reqwest::RequestBuilder, ApiError> {
+        let request = self.without_body()?;
         // The server requires JSON in every POST, to prevent cross-site request forgery.
         Ok(if self.method == Method::Post { request.json(body) } else { request })
     }

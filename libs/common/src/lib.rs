@@ -2,6 +2,7 @@
 //! durations, byte sizes and timestamps. Use these instead of writing another implementation.
 
 mod backoff;
+pub mod dates;
 mod duration;
 mod quantity;
 pub mod time;

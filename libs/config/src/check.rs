@@ -75,6 +75,9 @@ pub fn validate(config: &Config) -> Result<(), CodedError> {
     for (key, address) in listeners(config) {
         address::normalize(key, address)?;
     }
+    if !config.ingest.history_listen.is_empty() {
+        address::normalize("ingest.history_listen", &config.ingest.history_listen)?;
+    }
     if !config.query.metrics_listen.is_empty() {
         address::normalize("query.metrics_listen", &config.query.metrics_listen)?;
     }
@@ -173,6 +176,13 @@ fn identity(config: &Config) -> Result<(), CodedError> {
         ("certificate_file", &cluster.certificate_file),
         ("ca_file", &cluster.ca_file),
     )?;
+    let has_mtls_url = query.history_urls.iter().any(|url| url.starts_with("mtls:"));
+    if (has_mtls_url || !config.ingest.history_listen.is_empty())
+        && cluster.certificate_file.is_empty()
+    {
+        let reason = "must be set for `ingest.history_listen` or an `mtls://` history URL";
+        return Err(bad("cluster.certificate_file", reason.to_owned()));
+    }
     let known = ["", "plain", "scram-sha-256", "scram-sha-512", "oauthbearer"];
     check_allowed("changes.sasl", &changes.sasl, &known)?;
     needs("changes", ("sasl", &changes.sasl), ("username", &changes.username))?;

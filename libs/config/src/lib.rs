@@ -206,8 +206,10 @@ pub struct IngestSection {
     pub submodules: bool,
     /// Hosts that submodules may be fetched from, in addition to the repository's own host.
     pub submodule_hosts: Vec<String>,
-    /// Whether the web UI may show earlier versions, history and blame.
+    /// Whether readers may see earlier versions, commits, diffs and blame.
     pub history: bool,
+    /// Address that serves history over mutual TLS, or empty for none.
+    pub history_listen: String,
     /// Number of shards over which a repository's paths are spread.
     pub spread: u32,
     /// Maximum number of concurrent clones and large imports.
@@ -412,6 +414,7 @@ impl Default for IngestSection {
             max_branches: 16,
             submodules: true,
             history: true,
+            history_listen: String::new(),
             submodule_hosts: Vec::new(),
             spread: 4,
             concurrency: 2,

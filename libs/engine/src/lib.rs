@@ -25,6 +25,7 @@ mod util;
 mod words;
 
 pub use analysers::{AnalysedFile, Analyser, Analysers};
+pub use ax_syntax::RULES_VERSION;
 pub use builder::{SegmentBuilder, languages::check_names, reuse::KnownSegment};
 pub use error::EngineError;
 pub use layout::on_demand::Pager;
@@ -36,7 +37,10 @@ pub use navigate::{
     Distance, FileReferences, FoundSymbols, NameAtPosition, NameClass, Nearby, Occurrence, Origin,
     PlaceQuery, ReferenceQuery, References, Symbol, SymbolName, SymbolQuery,
 };
-pub use search::unindexed::matching_lines;
+pub use search::{
+    file_search::{FileSearch, UnindexedFile, UnindexedHit},
+    unindexed::matching_lines,
+};
 pub use segment::{Segment, StoredText, repositories::repository_to_proto};
 pub use snapshot::{
     Snapshot,

@@ -6,7 +6,7 @@
 //! This crate knows nothing about the change stream, checkpoints or shards. Those are in `ax-ingest`.
 
 pub mod attributes;
-mod charset;
+pub mod charset;
 pub mod content;
 mod error;
 pub mod generated;

@@ -6,7 +6,8 @@
 //! therefore accepted only if its origin is an IP address or `localhost`. `ax` and other API
 //! clients send no `Origin`. The forms of the web UI have their own routes, and use [`check_form`].
 
-use crate::{CallerContext, error::HttpError};
+use crate::{CallerContext, error::HttpError, operations::JSON as JSON_MEDIA_TYPE};
+use ax_api::{endpoints::UPLOAD_SCIP, scip::UPLOAD_MEDIA_TYPE};
 use ax_model::{Code, CodedError};
 use ax_query_node_auth::Credential;
 use axum::{
@@ -19,7 +20,10 @@ use std::net::IpAddr;
 
 /// Rejects state-changing requests that could have come from another site.
 pub(super) async fn refuse_foreign_pages(request: Request, next: Next) -> Response {
-    match check(request.method(), request.headers()) {
+    let headers = request.headers();
+    let is_upload = request.uri().path() == UPLOAD_SCIP.path;
+    let checked = if is_upload { check_upload(headers) } else { check(request.method(), headers) };
+    match checked {
         Ok(()) => next.run(request).await,
         Err(fault) => HttpError(fault).into_response(),
     }
@@ -50,12 +54,23 @@ fn check(method: &Method, headers: &HeaderMap) -> Result<(), CodedError> {
         return Ok(());
     }
     check_origin(headers)?;
-    if *method == Method::POST && !is_json(headers) {
+    if *method == Method::POST && !has_type(headers, JSON_MEDIA_TYPE) {
         let message = "POST requests must have the content type `application/json`";
         let fault = CodedError::new(Code::NotJson, message).in_field("content-type");
         return Err(fault.hint("send `content-type: application/json`, even if there is no body"));
     }
     Ok(())
+}
+
+/// Checks the upload of a SCIP index, whose content type a form cannot send either.
+fn check_upload(headers: &HeaderMap) -> Result<(), CodedError> {
+    check_origin(headers)?;
+    if has_type(headers, UPLOAD_MEDIA_TYPE) || has_type(headers, JSON_MEDIA_TYPE) {
+        return Ok(());
+    }
+    let message = format!("an upload must have the content type `{UPLOAD_MEDIA_TYPE}`");
+    let fault = CodedError::new(Code::NotJson, message).in_field("content-type");
+    Err(fault.hint(format!("send `content-type: {UPLOAD_MEDIA_TYPE}`, or use `ax scip upload`")))
 }
 
 fn check_origin(headers: &HeaderMap) -> Result<(), CodedError> {
@@ -85,10 +100,10 @@ fn is_own(origin: &str, host: &str) -> bool {
     name.eq_ignore_ascii_case("localhost") || name.parse::<IpAddr>().is_ok()
 }
 
-fn is_json(headers: &HeaderMap) -> bool {
+fn has_type(headers: &HeaderMap, media_type: &str) -> bool {
     let kind = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let kind = kind.unwrap_or_default().split(';').next().unwrap_or_default();
-    kind.trim().eq_ignore_ascii_case("application/json")
+    kind.trim().eq_ignore_ascii_case(media_type)
 }
 
 #[cfg(test)]

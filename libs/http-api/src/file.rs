@@ -1,6 +1,8 @@
 //! `/api/v1/file`: returns the contents of a file.
 
-use crate::{CallerContext, error::HttpError, reply::Negotiated, trace::RequestId};
+use crate::{
+    CallerContext, error::HttpError, history::RepoHistory, reply::Negotiated, trace::RequestId,
+};
 use ax_api::{
     params::Params,
     repos::FileTextBody,
@@ -15,7 +17,7 @@ use axum::{
 };
 use http::header;
 
-pub(super) const PARAMETERS: &[&str] = &["repo", "path", "branch", "raw"];
+pub(super) const PARAMETERS: &[&str] = &["repo", "path", "branch", "rev", "raw"];
 
 /// Returns a file as JSON, or as plain text with `raw`. The text is the indexed form: UTF-8 with LF
 /// line endings.
@@ -27,7 +29,10 @@ pub(super) async fn file(
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
     let repo = parse_repo_name(params.required("repo")?)?;
     let path = params.required("path")?;
-    let file = state.root.file(&repo, path, params.text("branch"), &request_id.0).await?;
+    let file = match params.text("rev") {
+        "" => state.root.file(&repo, path, params.text("branch"), &request_id.0).await?,
+        rev => RepoHistory::open(&state, repo.as_str()).await?.file(rev, path).await?,
+    };
     if params.switch("raw")? {
         return raw_text(file).map(Negotiated::Other);
     }

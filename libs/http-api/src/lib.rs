@@ -40,6 +40,7 @@ pub mod readiness;
 mod reply;
 mod repos;
 mod request_body;
+mod scip;
 mod search;
 mod security_headers;
 mod serve;
@@ -70,13 +71,13 @@ pub use request_body::read_request_body;
 pub use search::parse_search_request;
 pub use trace::RequestId;
 
-use crate::{
-    admin::Admin, history::History, readiness::Readiness, status_report::Status,
-    storage::StorageMeter,
-};
+use crate::{admin::Admin, readiness::Readiness, status_report::Status, storage::StorageMeter};
 use ax_access::Scope;
 use ax_query_node_auth::{AdminToken, Gate};
-use ax_query_node_search::{cluster_view::ClusterView, response_budget::Reader, root::Root};
+use ax_query_node_search::scip::ScipIndex;
+use ax_query_node_search::{
+    cluster_view::ClusterView, navigation::Navigator, response_budget::Reader, root::Root,
+};
 use ax_store::{Snapshots, Store};
 use axum::{
     Router,
@@ -109,16 +110,23 @@ pub struct HttpState {
     pub cluster: Option<Arc<ClusterView>>,
     /// The object store, and a cached view of its snapshots.
     pub store: Arc<(Store, Snapshots)>,
+    /// The uploaded SCIP indexes.
+    pub scip: Arc<ScipIndex>,
     /// Applies changes to the cluster. If `None`, changes are rejected.
     pub admin: Option<Arc<dyn Admin>>,
-    /// Source of file history. `None` if history is not available.
-    pub history: Option<Arc<dyn History>>,
     /// Authenticates callers and resolves their permissions.
     pub gate: Arc<Gate>,
     /// Renders the response of `/metrics`.
     pub render_metrics: RenderMetrics,
     /// Renders the error for a browser's request that matches no route.
     pub error_page: ErrorPage,
+}
+
+impl HttpState {
+    /// Returns the entry point for code navigation. It has the same permissions as `root`.
+    pub fn navigator(&self) -> Navigator {
+        Navigator::new(self.root.clone()).with_precise(self.scip.clone())
+    }
 }
 
 /// Builds the router of a query node from the API, `pages` (the web UI and MCP) and `operations`

@@ -16,28 +16,39 @@ use serde_json::{Value, json};
 const PARAMETERS: &[(&str, &str, &str)] = &[
     ("after", "string", "Last name or path on the previous page"),
     ("all", "boolean", "Return all matching files"),
+    ("base", "string", "Revision to compare with; defaults to the first parent of `rev`"),
     ("blob", "string", "Git blob ID that selects the version of the file"),
     ("branch", "string", "Branch to read the file from; defaults to the default branch"),
     ("brief", "boolean", "Omit imported repositories from the list if more than 20 are registered"),
     ("cache", "boolean", "Use the result cache; enabled by default"),
+    ("certainty", "string", "Minimum certainty of the results: `precise`, `resolved` or `name`"),
     ("col", "integer", "Column in characters, starting at 1"),
+    ("commit", "string", "Full ID of the commit that was indexed"),
     ("connection", "string", "Connection name"),
     ("context", "integer", "Number of context lines before and after each matching line"),
     ("count", "boolean", "Return only the number of matches"),
     ("csv", "boolean", "Return CSV instead of JSON"),
+    ("cursor", "string", "The `next` value of the previous page"),
     ("explain", "boolean", "Include details of how the query was executed"),
     ("grant", "string", "Grant name"),
     ("group", "boolean", "List other versions and identical copies under the best file"),
     ("id", "string", "Repository name"),
+    ("in_repo", "string", "Only include references in this repository"),
     ("job", "string", "Job ID"),
     ("key", "string", "API key ID"),
     ("kind", "string", "Comma-separated list of symbol kinds"),
     ("lang", "string", "Only include files in this language"),
     ("limit", "integer", "Maximum number of results"),
     ("line", "integer", "Line number, starting at 1"),
+    (
+        "interval",
+        "string",
+        "Distance between dates: `day`, `week`, `month` or `year`; by default, it depends on the period",
+    ),
     ("lines", "integer", "Maximum number of matches per file"),
     ("max_lines", "integer", "Maximum number of matching lines in the whole response"),
     ("member", "string", "Member ID or node name"),
+    ("merge_base", "boolean", "Compare with the common ancestor of `base` and `rev`"),
     (
         "offset",
         "integer",
@@ -51,8 +62,15 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("raw", "boolean", "Return only the file contents, as UTF-8 with LF line endings"),
     ("repo", "string", "Full repository name"),
     ("repositories", "boolean", "Include the list of repositories; enabled by default"),
+    ("rev", "string", "Indexed branch, tag or commit ID, with an optional `~N` or `^N`; or a date"),
+    ("root", "string", "The folder that the indexer ran in; defaults to the top of the repository"),
     ("set", "string", "Repository set name"),
     ("shard", "integer", "Shard number, starting at 0"),
+    (
+        "since",
+        "string",
+        "First date, such as `2026-03-01` or `6 months ago`; defaults to a year before `until`",
+    ),
     ("snapshot", "string", "Snapshot name"),
     ("symbol", "string", "Symbol name to look up, as an alternative to a position"),
     ("task", "string", "Task ID"),
@@ -62,6 +80,8 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
         "string",
         "Only include plugins whose name, world or description contains all of these words",
     ),
+    ("until", "string", "Last date; defaults to today"),
+    ("upload", "string", "SCIP upload ID"),
     ("wait_for", "string", "Version token; the results will be at least as recent as this version"),
 ];
 
@@ -123,8 +143,12 @@ fn described(operation: &Operation, limits: RequestLimits, schemas: &mut SchemaG
     });
     told["security"] = json!([{"adminToken": []}, {}]);
     told["x-scope"] = operation.scope.name().into();
-    // Every POST needs a JSON content type, which generated clients send only if there is a body.
-    if operation.method == "post" {
+    if operation.request_media != JSON {
+        let schema = json!({"schema": {"type": "string", "format": "binary"}});
+        told["requestBody"] =
+            json!({"required": true, "content": {operation.request_media: schema}});
+    } else if operation.method == "post" {
+        // A POST needs a JSON content type, which generated clients send only if there is a body.
         let inlined = SchemaSettings::default().with(|it| it.inline_subschemas = true);
         let schema = operation.request.map(|body| body(&mut inlined.into_generator()).to_value());
         let schema = schema.unwrap_or_else(|| json!({"type": "object"}));
@@ -137,6 +161,7 @@ fn described(operation: &Operation, limits: RequestLimits, schemas: &mut SchemaG
 fn bounds(operation: &Operation, name: &str, limits: RequestLimits) -> Option<(u32, u32)> {
     Some(match (name, operation.id) {
         ("limit", "listRepositories" | "listSkipped") => (1, repos::MAX_PAGE),
+        ("limit", "listCommits") => (1, ax_api::history::MAX_COMMITS),
         ("limit", _) => (1, limits.max_limit),
         ("offset", _) => (0, limits.max_limit.saturating_sub(1)),
         ("context", _) => (0, limits.max_context),

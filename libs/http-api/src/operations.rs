@@ -2,7 +2,7 @@
 
 use crate::{
     HttpState, commands, connections, file, generations, grants, jobs, keys, members, navigate,
-    people, plugins, reply::Returns, repos, search, sets, shards, snapshots, status, storage,
+    people, plugins, reply::Returns, repos, scip, search, sets, shards, snapshots, status, storage,
 };
 use ax_access::Scope;
 use ax_api::{Endpoint, Method, endpoints};
@@ -28,6 +28,8 @@ pub(super) struct Operation {
     pub(super) parameters: &'static [&'static str],
     pub(super) required: &'static [&'static str],
     pub(super) request: Option<Body>,
+    /// Media type of the request body.
+    pub(super) request_media: &'static str,
     pub(super) status: &'static str,
     /// Media types of the response. All except JSON are described as strings.
     pub(super) media: &'static [&'static str],
@@ -39,7 +41,38 @@ pub(super) struct Operation {
 pub(super) const JSON: &str = "application/json";
 
 pub(super) fn all() -> Vec<Operation> {
-    index_routes().into_iter().chain(access_routes()).chain(plugin_routes()).collect()
+    [index_routes(), history_routes(), scip_routes(), access_routes(), plugin_routes()]
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
+fn history_routes() -> Vec<Operation> {
+    use crate::history::{routes, trend};
+    let all = [
+        route(endpoints::LIST_COMMITS, routes::commits)
+            .takes(routes::COMMITS_PARAMETERS, &["repo"]),
+        route(endpoints::GET_DIFF, routes::diff).takes(routes::DIFF_PARAMETERS, &["repo"]),
+        route(endpoints::GET_BLAME, routes::blame)
+            .takes(routes::BLAME_PARAMETERS, &["repo", "path"]),
+        route(endpoints::GET_TREND, trend::trend)
+            .takes(trend::PARAMETERS, &["q"])
+            .media(&[JSON, "text/csv"]),
+    ];
+    all.map(|operation| operation.needs(Scope::Search)).into()
+}
+
+fn scip_routes() -> Vec<Operation> {
+    let upload = route(endpoints::UPLOAD_SCIP, scip::upload)
+        .needs(Scope::Ingest)
+        .takes(scip::UPLOAD_PARAMETERS, &["repo", "commit"]);
+    vec![
+        route(endpoints::LIST_SCIP_UPLOADS, scip::list)
+            .needs(Scope::Search)
+            .takes(scip::LIST_PARAMETERS, &["repo"]),
+        Operation { request_media: ax_api::scip::UPLOAD_MEDIA_TYPE, ..upload },
+        route(endpoints::REMOVE_SCIP_UPLOAD, scip::remove).needs(Scope::Ingest),
+    ]
 }
 
 fn plugin_routes() -> Vec<Operation> {
@@ -92,6 +125,15 @@ fn index_routes() -> Vec<Operation> {
         route(endpoints::FIND_REFERENCES, navigate::references)
             .needs(Scope::Search)
             .takes(navigate::REFERENCES_PARAMETERS, &[]),
+        route(endpoints::FIND_IMPLEMENTATIONS, navigate::implementations)
+            .needs(Scope::Search)
+            .takes(navigate::DEFINITIONS_PARAMETERS, &["repo", "path", "line", "col"]),
+        route(endpoints::GET_HOVER, navigate::hover)
+            .needs(Scope::Search)
+            .takes(navigate::HOVER_PARAMETERS, &["repo", "path", "line", "col"]),
+        route(endpoints::GET_OUTLINE, navigate::outline)
+            .needs(Scope::Search)
+            .takes(navigate::OUTLINE_PARAMETERS, &["repo", "path"]),
         route(endpoints::GET_FILE, file::file)
             .needs(Scope::Search)
             .takes(file::PARAMETERS, &["repo", "path"])
@@ -173,6 +215,7 @@ fn unchecked_route<
         parameters: &[],
         required: &[],
         request: has_body.then_some(Request::json_schema),
+        request_media: JSON,
         status: "200",
         media: &[JSON],
         response: SchemaGenerator::subschema_for::<Response>,

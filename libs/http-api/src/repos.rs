@@ -232,7 +232,12 @@ pub(super) async fn remove(
             let indexed = everything.repository(&repo).await.ok().flatten().ok_or(fault)?;
             Ok(accepted(&admin.remove_unregistered(&repo, indexed.spread).await?))
         }
-        removed => Ok(accepted(&removed?)),
+        removed => {
+            let removed = removed?;
+            // If this fails, the coordinator removes the uploads.
+            _ = state.scip.remove(&state.scip.uploads(repo.as_str())).await;
+            Ok(accepted(&removed))
+        }
     }
 }
 

@@ -164,6 +164,7 @@ impl Status {
                 failure: hint.failure,
                 warning: hint.warning,
                 damaged_segments: hint.damaged_segments,
+                outdated_bytes: hint.outdated_bytes,
                 rebuilt: hint.rebuilt,
                 rebuild: hint.rebuild.map(rebuild_body),
             }),

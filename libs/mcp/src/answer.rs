@@ -66,6 +66,12 @@ pub(super) struct Cursor {
 }
 
 impl Cursor {
+    /// Reads the marker of [`Answer::within_page`]: the entries to skip, and the source's cursor.
+    pub(super) fn position_in_page(&self) -> (usize, &str) {
+        let (skipped, page) = self.mark.split_once('/').unwrap_or_default();
+        (skipped.parse().unwrap_or(0), page)
+    }
+
     pub(super) fn read(text: &str, root: &Root) -> Result<Self, CodedError> {
         let prefix = root.cursor_prefix();
         let (start, mark) = text.split_once(':').unwrap_or((text, ""));
@@ -105,6 +111,26 @@ impl Answer {
         }
         self.entries.drain(..before);
         Self { before, ..self }.text(cursor, limit, max_tokens, |shown| mark(before + shown))
+    }
+
+    /// Renders entries from a source that has its own pages, which may not fit in one response.
+    /// `entries` is the rest of the source's page. `page` and `next` are the source's cursors.
+    pub(super) fn within_page(
+        mut self,
+        cursor: &Cursor,
+        (page, next): (&str, Option<&str>),
+        max_tokens: usize,
+    ) -> String {
+        let ((skipped, _), remaining) = (cursor.position_in_page(), self.entries.len());
+        if let Some(next) = next.filter(|_| remaining == 0) {
+            let Cursor { prefix, before, .. } = cursor;
+            return format!("{}; complete=no; cursor={prefix}{before}:0/{next}", self.totals);
+        }
+        (self.before, self.more) = (cursor.before, next.is_some());
+        self.text(cursor, max_bytes(max_tokens), max_tokens, |shown| match next {
+            Some(next) if shown == remaining => format!("0/{next}"),
+            _ => format!("{}/{page}", skipped + shown),
+        })
     }
 
     /// Renders the first `limit` entries in the longest form in which they all fit, or else as many

@@ -4,18 +4,21 @@ use crate::{
     answer::{Answer, Cursor, Entry, counted, cut, limit_or},
     scope::{Scope, why_nothing},
 };
-use ax_engine::{FileReferences, NameClass, Origin, Symbol};
+use ax_api::navigate::Certainty;
+use ax_engine::{NameClass, Origin, Symbol};
 use ax_model::{Code, CodedError};
-use ax_proto::search::ReferenceQuestion;
 use ax_query::{Atom, CaseMode, Expr, Pattern, Query};
 use ax_query_node_http::HttpState;
-use ax_query_node_search::root::{NameSearch, NavigateOptions, Root, describe_stale};
+use ax_query_node_search::{
+    navigation::{ReferenceFile, ReferenceFilter, References},
+    root::{NameSearch, NavigateOptions, Root, describe_stale},
+};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 /// Finds the definitions of a function, type or other symbol, with their line ranges, or the
-/// references to it. Matches by name, without type resolution. If no name matches exactly, lists
-/// symbols whose names contain it.
+/// references to it. Matches by name only; resolve_symbol tells apart symbols that have the same
+/// name. If no name matches exactly, lists symbols whose names contain it.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Arguments {
@@ -48,9 +51,9 @@ pub(super) struct Arguments {
 /// pages are consistent with earlier ones.
 const COUNTED: usize = 500;
 /// Maximum number of references shown per file.
-const USES: u32 = 10;
+pub(super) const USES: u32 = 10;
 /// Maximum number of bytes shown per line.
-const LINE_BYTES: usize = 160;
+pub(super) const LINE_BYTES: usize = 160;
 
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (root, cursor, limit) =
@@ -70,12 +73,12 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         (cursor.before + limit).next_multiple_of(COUNTED).min(root.limits().max_limit as usize);
     let options = NavigateOptions { limit: wanted as u32, ..Default::default() };
     let (mut answer, version) = match args.references {
-        true => uses(root, &scope, name, &args.language, &options).await?,
+        true => uses(state, &scope, name, &args.language, &options).await?,
         false => definitions(root, &scope, search, container, &options).await?,
     };
     if args.references && container.is_some() {
         answer.notes.push(format!(
-            "Showing references to every symbol named `{name}`, because types are not resolved."
+            "Showing references to every symbol named `{name}`. Use resolve_symbol for one of them."
         ));
     }
     if answer.entries.is_empty() {
@@ -118,17 +121,10 @@ async fn definitions(
         let num = found.iter().filter(|it| it.container.as_deref() == Some(container)).count();
         notes.extend((num < found.len()).then(|| format!("Definitions in `{container}`: {num}.")));
     }
-    let entry = |it: &Symbol| {
-        let within = it.container.as_ref().map(|name| format!(" in {name}")).unwrap_or_default();
-        let place =
-            format!("{}:{}-{} {} {}{within}", it.path, it.line, it.end_line, it.kind, it.name);
-        let forms = vec![format!("{place}\n  {}", cut(&it.signature, LINE_BYTES)), place];
-        Entry { heading: scope.heading(&it.repo, &it.branches), forms }
-    };
     let told = Answer {
         totals: counted(found.len() as u64, "definition", !more && !answer.summary.partial),
         unit: "definitions",
-        entries: found.iter().map(entry).collect(),
+        entries: found.iter().map(|it| definition_entry(scope, it, "")).collect(),
         more,
         missing: answer.summary.missing,
         notes: notes.into_iter().chain(describe_stale(&answer.summary.stale)).collect(),
@@ -139,31 +135,48 @@ async fn definitions(
 
 /// Finds references. Also returns the index version that was searched.
 async fn uses(
-    root: &Root,
+    state: &HttpState,
     scope: &Scope,
     name: &str,
     language: &str,
     options: &NavigateOptions,
 ) -> Result<(Answer, String), CodedError> {
-    let question = ReferenceQuestion {
-        name: name.to_owned(),
-        language: language.to_owned(),
-        repo: scope.repo.clone(),
-        branch: Some(scope.branch.clone()).filter(|branch| branch != "*"),
-        max_per_file: USES,
-        ..Default::default()
-    };
-    let answer = root.references(question, &Origin::default(), options).await?;
-    let (mut files, summary) = (answer.found, answer.summary);
-    files.chunks_mut(COUNTED).for_each(|lot| lot.sort_by_key(|file| !file.by_syntax));
-    let entry = |file: &FileReferences| {
+    let (language, repo) = (language.to_owned(), scope.repo.clone());
+    let filter = ReferenceFilter { language, repo, max_per_file: USES, ..Default::default() };
+    let branch = Some(scope.branch.clone()).filter(|branch| branch != "*");
+    let mut found = state.navigator().references_by_name(name, branch, &filter, options).await?;
+    found.files.chunks_mut(COUNTED).for_each(|lot| lot.sort_by_key(|it| !it.file.by_syntax));
+    let version = found.summary.version.clone();
+    Ok((references_answer(scope, found, false), version))
+}
+
+/// Renders a definition, with `suffix` after its name and container.
+pub(super) fn definition_entry(scope: &Scope, symbol: &Symbol, suffix: &str) -> Entry {
+    let Symbol { path, line, end_line, kind, name, container, .. } = symbol;
+    let within = container.as_ref().map(|name| format!(" in {name}")).unwrap_or_default();
+    let place = format!("{path}:{line}-{end_line} {kind} {name}{within}{suffix}");
+    let forms = vec![format!("{place}\n  {}", cut(&symbol.signature, LINE_BYTES)), place];
+    Entry { heading: scope.heading(&symbol.repo, &symbol.branches), forms }
+}
+
+/// Renders references. With `shows_certainty`, each file has its highest certainty, and so has each
+/// line that is less certain.
+pub(super) fn references_answer(scope: &Scope, found: References, shows_certainty: bool) -> Answer {
+    let References { files, summary, limited } = found;
+    let entry = |found: &ReferenceFile| {
+        let (file, best) =
+            (&found.file, found.certainties.iter().copied().max().unwrap_or_default());
+        let mut about = counted(file.num_occurrences, "use", true);
+        about.extend(shows_certainty.then(|| format!(", {}", best.label())));
+        about += if file.by_syntax { "" } else { ", matched as plain text" };
+        let label =
+            |it: Certainty| if it < best { format!(" ({})", it.label()) } else { String::new() };
         let form = |num: usize| {
-            let lines = file.occurrences.chunk_by(|a, b| a.line == b.line).take(num);
-            let lines: String = lines
-                .map(|it| format!("\n{}: {}", it[0].line, cut(&it[0].text, LINE_BYTES)))
-                .collect();
-            let kind = if file.by_syntax { "" } else { ", matched as plain text" };
-            format!("{} ({}{kind}){lines}", file.path, counted(file.num_occurrences, "use", true))
+            let lines = found.lines().take(num).map(|(on_line, certainty)| {
+                let first = &on_line[0];
+                format!("\n{}{}: {}", first.line, label(certainty), cut(&first.text, LINE_BYTES))
+            });
+            format!("{} ({about}){}", file.path, lines.collect::<String>())
         };
         Entry {
             heading: scope.heading(&file.repo, &file.branches),
@@ -171,19 +184,18 @@ async fn uses(
         }
     };
     let total = counted(
-        files.iter().map(|it| it.num_occurrences).sum(),
+        files.iter().map(|it| it.file.num_occurrences).sum(),
         "use",
-        !summary.more && !summary.partial,
+        !summary.more && !summary.partial && !limited,
     );
-    let told = Answer {
+    Answer {
         totals: format!("{total} in {}", counted(files.len() as u64, "file", true)),
         unit: "files",
         entries: files.iter().map(entry).collect(),
         more: summary.more,
-        is_excerpt: files.iter().any(|it| it.num_occurrences > u64::from(USES)),
+        is_excerpt: limited || files.iter().any(|it| it.file.num_occurrences > u64::from(USES)),
         missing: summary.missing,
         notes: Vec::from_iter(describe_stale(&summary.stale)),
         ..Answer::default()
-    };
-    Ok((told, summary.version))
+    }
 }

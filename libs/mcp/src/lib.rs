@@ -1,15 +1,20 @@
-//! The Model Context Protocol (MCP) server, which offers agents five read-only tools. Query nodes
+//! The Model Context Protocol (MCP) server, which offers agents ten read-only tools. Query nodes
 //! serve it at `/mcp`, and `ax mcp` serves it over stdio. `docs/guides/agents.md` is the user reference.
 //!
 //! The server is stateless, so any node can handle any call. Each tool has its own module, which
 //! defines its arguments.
 
 mod answer;
+mod blame_file;
 mod discovery;
 mod find_symbol;
+mod list_commits;
 mod list_files;
 mod list_repos;
+mod outline_file;
+mod read_diff;
 mod read_file;
+mod resolve_symbol;
 mod scope;
 mod search_code;
 
@@ -51,13 +56,18 @@ const INSTRUCTIONS: &str = "Searches and reads the code in all indexed repositor
                             are complete. If it includes a cursor, repeat the call with that \
                             cursor to get the next page.";
 
-static TOOLS: LazyLock<[Tool; 5]> = LazyLock::new(|| {
+static TOOLS: LazyLock<[Tool; 10]> = LazyLock::new(|| {
     [
         tool::<search_code::Arguments>("search_code"),
         tool::<read_file::Arguments>("read_file"),
         tool::<find_symbol::Arguments>("find_symbol"),
+        tool::<resolve_symbol::Arguments>("resolve_symbol"),
+        tool::<outline_file::Arguments>("outline_file"),
         tool::<list_files::Arguments>("list_files"),
         tool::<list_repos::Arguments>("list_repos"),
+        tool::<list_commits::Arguments>("list_commits"),
+        tool::<read_diff::Arguments>("read_diff"),
+        tool::<blame_file::Arguments>("blame_file"),
     ]
 });
 
@@ -153,8 +163,13 @@ impl Tools for HttpState {
             "search_code" => search_code::run(state, read(arguments)?).await,
             "read_file" => read_file::run(state, read(arguments)?).await,
             "find_symbol" => find_symbol::run(state, read(arguments)?).await,
+            "resolve_symbol" => resolve_symbol::run(state, read(arguments)?).await,
+            "outline_file" => outline_file::run(state, read(arguments)?).await,
             "list_files" => list_files::run(state, read(arguments)?).await,
             "list_repos" => list_repos::run(state, read(arguments)?).await,
+            "list_commits" => list_commits::run(state, read(arguments)?).await,
+            "read_diff" => read_diff::run(state, read(arguments)?).await,
+            "blame_file" => blame_file::run(state, read(arguments)?).await,
             _ => Err(CodedError::new(Code::NotFound, "unknown tool")),
         };
         answer.map_err(|fault| told(&fault))

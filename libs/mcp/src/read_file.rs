@@ -6,7 +6,7 @@ use crate::{
 };
 use ax_model::{Code, CodedError};
 use ax_proto::search::PathQuestion;
-use ax_query_node_http::{HttpState, parse_repo_name};
+use ax_query_node_http::{HttpState, history::RepoHistory, parse_repo_name};
 use ax_query_node_search::root::Root;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -22,6 +22,9 @@ pub(super) struct Arguments {
     /// Branch to read from. Default: the default branch.
     #[serde(default)]
     branch: String,
+    /// Earlier revision to read instead: a commit ID, or a branch with ~N.
+    #[serde(default)]
+    rev: String,
     /// First line to read, starting at 1.
     #[serde(default)]
     start_line: usize,
@@ -42,8 +45,12 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         Cursor::read(&args.cursor, &state.root)?,
     );
     let path = from_root(&args.path);
-    let file = match state.root.file(&parse_repo_name(&scope.repo)?, &path, &scope.branch, "").await
-    {
+    let file = if args.rev.is_empty() {
+        state.root.file(&parse_repo_name(&scope.repo)?, &path, &scope.branch, "").await
+    } else {
+        RepoHistory::open(state, &scope.repo).await?.file(&args.rev, &path).await
+    };
+    let file = match file {
         Err(fault) if fault.code == Code::UnknownFile => {
             return Err(fault.hint(near(&state.root, scope, &path).await));
         }
@@ -73,7 +80,10 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         ),
     ];
     let branch = if scope.branch.is_empty() { file.branches.first() } else { Some(&scope.branch) };
-    let on = branch.map(|branch| format!(" on {branch}")).unwrap_or_default();
+    let on = match args.rev.as_str() {
+        "" => branch.map(|branch| format!(" on {branch}")).unwrap_or_default(),
+        rev => format!(" at {rev:.80}"),
+    };
     let asked = if end < total { format!(", requested up to line {end}") } else { String::new() };
     let stale =
         ax_query_node_search::root::describe_stale(&state.root.repo_stale_sources(&scope.repo));

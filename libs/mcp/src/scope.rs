@@ -2,7 +2,7 @@
 //! explanation, agents assume that the code does not exist.
 
 use ax_model::{Code, CodedError, RepoName};
-use ax_proto::search::{Repository, SearchOptions};
+use ax_proto::search::{PlaceQuestion, Repository, SearchOptions};
 use ax_query::{Atom, Expr, Matcher, Query};
 use ax_query_node_http::HttpState;
 use ax_query_node_search::root::Root;
@@ -41,7 +41,11 @@ impl Scope {
         let message = match repo.branches_left_out.contains(&branch) {
             true => format!("branch `{branch}` of {} exists, but is not indexed", repo.name),
             false => {
-                format!("{} has no branch `{branch}`; tags and commits are not indexed", repo.name)
+                format!(
+                    "{} has no indexed branch `{branch}`; for a tag or a commit, use `rev` in \
+                     read_file, or `rev:` in a search with mode=query",
+                    repo.name
+                )
             }
         };
         Err(CodedError::new(Code::UnknownFile, message)
@@ -62,6 +66,12 @@ impl Scope {
             .hint("use list_repos to see the repository and branch names"));
         }
         Self::of(state, repo, branch).await
+    }
+
+    /// Selects the file at `path` in this repository and branch.
+    pub(super) fn file(&self, path: &str) -> PlaceQuestion {
+        let (repo, branch) = (self.repo.clone(), self.branch.clone());
+        PlaceQuestion { repo, branch, path: from_root(path), ..Default::default() }
     }
 
     /// Returns the filters for this scope, `path` and `language`, each with its argument name.

@@ -21,7 +21,8 @@ pub(super) struct Arguments {
     query: String,
     /// `literal` (default): exact text. `regex`: a regular expression, without look-around.
     /// `keyword`: ranks files that contain any of the words; use it for task descriptions. `query`:
-    /// the query language, such as `a b -file:test`; use it for queries that a response suggests.
+    /// the query language, such as `a b -file:test`; use it for queries that a response suggests,
+    /// and with `rev:` to search a tag, a commit or a date.
     #[serde(default)]
     mode: Mode,
     /// Repository to search. Default: all repositories.

@@ -65,6 +65,7 @@ codes! {
     UnknownHost = "AX-A022", 421, "The request is addressed to a host name that this server does not serve.";
     AccessConflict = "AX-A023", 409, "This change to API keys or grants is not allowed.";
     SetExists = "AX-A024", 409, "A repository set with that name already exists.";
+    ScipInvalid = "AX-A025", 400, "The upload is not a valid SCIP index for that commit.";
     UnknownSnapshot = "AX-B001", 404, "No such snapshot, or no data is retained for that point in time.";
     SnapshotExists = "AX-B002", 409, "A snapshot with that name already exists.";
     RestoreRefused = "AX-B003", 409, "The snapshot cannot be restored to that destination.";

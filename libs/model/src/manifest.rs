@@ -76,12 +76,17 @@ pub struct SegmentEntry {
     /// The position up to which changes were considered when dead documents were last expunged.
     /// Never before the end of `range`. Used only by compaction.
     pub expunged_to: Offset,
+    /// The end of the newest batch in this segment that removed a repository, or zero if there is
+    /// none. Used only by compaction.
+    pub removed_to: Offset,
     /// The stamp of the analyser set that has processed every document: zero for no analysers, or
     /// [`Self::PARTLY_ANALYSED`] if analysis is incomplete.
     pub analysed: u64,
     /// Whether the segment was built quickly during an import, and is due to be rewritten. Its text
     /// is searchable, but it may lack symbol definitions and ranking statistics.
     pub is_provisional: bool,
+    /// The oldest version of the rules that extracted the segment's definitions, or zero if unknown.
+    pub rules: u32,
 }
 
 impl SegmentEntry {
@@ -102,8 +107,10 @@ impl SegmentEntry {
             unparsed_bytes: 0,
             range,
             expunged_to: range.to,
+            removed_to: Offset(0),
             analysed: 0,
             is_provisional: false,
+            rules: 0,
         }
     }
 

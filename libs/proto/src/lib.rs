@@ -37,6 +37,12 @@ pub mod plugins {
     tonic::include_proto!("ax.plugins.v1");
 }
 
+/// `ax.scip.v1`: the stored form of SCIP uploads.
+pub mod scip {
+    #![allow(missing_docs)] // generated; documented in the .proto files
+    tonic::include_proto!("ax.scip.v1");
+}
+
 /// `ax.search.v1`: root and leaf search.
 pub mod search {
     #![allow(missing_docs, clippy::large_enum_variant)] // generated; documented in the .proto files

@@ -116,7 +116,7 @@ impl Display for Matcher {
             }
             MatcherSyntax::Glob | MatcherSyntax::Regex => f.write_str(self.source()),
             MatcherSyntax::Literal => quoted(f, self.source()),
-            MatcherSyntax::Set => f.write_str(self.source()),
+            MatcherSyntax::Set | MatcherSyntax::Revision => f.write_str(self.source()),
         }
     }
 }

@@ -43,6 +43,9 @@ pub enum MatcherSyntax {
     /// The name after `set:`. It matches nothing until [`Query::with_set`](crate::Query::with_set)
     /// replaces it.
     Set,
+    /// A commit, tag or date after `rev:`. It matches nothing; see
+    /// [`Query::revision`](crate::Query::revision).
+    Revision,
 }
 
 /// The `branch:` value that selects each repository's default branch.
@@ -137,7 +140,7 @@ impl Matcher {
         let expression = match syntax {
             MatcherSyntax::Glob => glob_to_regex(&source).map_err(MatcherError::Glob)?,
             MatcherSyntax::Regex => source.clone(),
-            MatcherSyntax::Set => crate::sets::MATCHES_NOTHING.to_owned(),
+            MatcherSyntax::Set | MatcherSyntax::Revision => crate::sets::MATCHES_NOTHING.to_owned(),
             MatcherSyntax::Literal => {
                 match source.strip_prefix('/').filter(|rest| !rest.is_empty()) {
                     Some(rest) => format!(r"(?:\A|/){}", regex_syntax::escape(rest)),

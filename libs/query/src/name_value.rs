@@ -8,6 +8,7 @@ use crate::{
     glob::{GlobError, rooted_glob_to_regex},
     matcher::{HEAD, guess_syntax, may_be_name},
     raw::RawMatcher,
+    revision,
     scanner::{RegexLiteral, Scanner, Word},
     unsupported,
 };
@@ -26,6 +27,9 @@ pub(crate) fn read_path(scanner: &mut Scanner<'_>, name: &str) -> Result<RawMatc
 /// Parses the value of a repository, file or branch filter.
 pub(crate) fn read(scanner: &mut Scanner<'_>, filter: Filter) -> Result<RawMatcher, QueryError> {
     let is_branch = filter == Filter::Branch;
+    if is_branch && let Some(revision) = revision::read(scanner)? {
+        return Ok(revision);
+    }
     match scanner.peek() {
         Some(_) if scanner.at_quote() => {
             let (text, span) = scanner.quoted()?;
@@ -161,9 +165,9 @@ fn may_be_pattern(value: &str) -> bool {
     value.contains(['*', '^', '$', '|', '(', '[', '\\', '+', '?'])
 }
 
-/// Prefixes that git puts before a branch name, longer forms first.
-const REF_PREFIXES: [&str; 5] =
-    ["refs/heads/", "heads/", "refs/remotes/origin/", "remotes/origin/", "origin/"];
+/// Prefixes that git puts before a branch or tag name, longer forms first.
+const REF_PREFIXES: [&str; 6] =
+    ["refs/tags/", "refs/heads/", "heads/", "refs/remotes/origin/", "remotes/origin/", "origin/"];
 
 /// Converts a ref such as `refs/heads/main`, `origin/main` or `*refs/heads/*` to a pattern for its
 /// branch. Names that contain the value literally also match. Returns `None` for other values.

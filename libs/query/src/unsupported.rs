@@ -92,12 +92,6 @@ const PREDICATES: &[(Filter, &[&str], &str, &str)] = &[
         "owners have their own filter, and contributors are not indexed",
         "remove it; to select files by their owner in CODEOWNERS, use owner:@NAME",
     ),
-    (
-        Filter::Branch,
-        &["at.time"],
-        "only the current state of each branch is searchable",
-        "remove it, or specify a branch, as in branch:main",
-    ),
 ];
 
 /// Returns the reason and hint for a filter from another search engine, or `None` for any other
@@ -155,8 +149,7 @@ fn name_at_revision(word: &Word<'_>) -> Option<QueryError> {
         return None;
     }
     let at = word.span.end - revision.len() - 1;
-    let message =
-        "repo: does not accept a revision: only branches are searchable, not tags or commits";
+    let message = "repo: does not accept a revision, which needs a filter of its own";
     let branches = branches(revision);
     let hint = format!("write repo:{name} {branches}; if the name contains @, put it in quotes");
     Some(QueryError::new(Unavailable, at..word.span.end, message).hint(hint))

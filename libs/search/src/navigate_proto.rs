@@ -8,14 +8,15 @@ use ax_proto::search as pb;
 
 /// Converts an `Origin` to protobuf.
 pub(crate) fn origin_to_wire(origin: &Origin) -> pb::Origin {
-    let Origin { repo, path, branch, language, scopes, imports } = origin.clone();
-    pb::Origin { repo, path, branch, language, scopes, imports }
+    let Origin { repo, path, branch, language, scopes, imports, one_branch } = origin.clone();
+    pb::Origin { repo, path, branch, language, scopes, imports, one_branch }
 }
 
 /// Converts an `Origin` from protobuf. A missing message yields an empty origin.
 pub(crate) fn origin_from_proto(origin: Option<pb::Origin>) -> Origin {
-    let pb::Origin { repo, path, branch, language, scopes, imports } = origin.unwrap_or_default();
-    Origin { repo, path, branch, language, scopes, imports }
+    let pb::Origin { repo, path, branch, language, scopes, imports, one_branch } =
+        origin.unwrap_or_default();
+    Origin { repo, path, branch, language, scopes, imports, one_branch }
 }
 
 /// Converts the identifier at a position to protobuf.
@@ -143,6 +144,7 @@ mod tests {
     fn what_travels_arrives_as_it_was() {
         let texts = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
         let origin = Origin {
+            one_branch: true,
             repo: "r".into(),
             path: "p".into(),
             branch: "b".into(),

@@ -43,10 +43,12 @@ pub(crate) async fn copy(
     if let Some(settings) = &snapshot.settings {
         crate::settings::copy_components(from, settings, to).await?;
     }
+    crate::scip::copy(from, snapshot, to).await?;
     if !to.snapshots().create(snapshot).await? {
         return Err(exists(&snapshot.name));
     }
     // The segments were not pinned until now, so deleting another snapshot may have removed some.
+    crate::scip::copy(from, snapshot, to).await?;
     Ok(copied + copy_segments(from, snapshot, place, &Progress::default()).await?)
 }
 

@@ -8,9 +8,9 @@ use ax_store::{Snapshot, Store};
 /// Deletes a snapshot, even a damaged one. Its segments are left to the garbage collector, unless
 /// the store has no cluster to run one, in which case they are deleted here.
 pub(crate) async fn delete(store: &Store, name: &str) -> Result<(), CodedError> {
-    let manifests = match named(store, name).await {
-        Err(fault) if fault.code == Code::ManifestCorrupt => Vec::new(),
-        found => found?.manifests,
+    let (uploads, manifests) = match named(store, name).await {
+        Err(fault) if fault.code == Code::ManifestCorrupt => (Vec::new(), Vec::new()),
+        found => found.map(|it| (it.scip_uploads(), it.manifests))?,
     };
     let snapshots = store.snapshots();
     snapshots.delete(name).await?;
@@ -29,7 +29,7 @@ pub(crate) async fn delete(store: &Store, name: &str) -> Result<(), CodedError> 
             }
         }
     }
-    Ok(())
+    crate::scip::delete_unpinned(store, &uploads).await
 }
 
 /// Applies the retention `rules` to the automatic snapshots from the same cluster as `newest`.

@@ -11,6 +11,7 @@ mod progress;
 pub mod report;
 mod restore;
 pub mod schedule;
+mod scip;
 mod settings;
 mod take;
 mod tasks;

@@ -8,7 +8,7 @@
 use crate::{
     Backups, Progress, at_time, copy,
     errors::taken,
-    named,
+    named, scip,
     settings::{self, write_all},
     take::{not_retained_error, read_shape},
 };
@@ -72,7 +72,7 @@ impl Backups {
         );
         let again = register_again(
             records,
-            if wanted.frozen { Vec::new() } else { snapshot.registrations },
+            if wanted.frozen { Vec::new() } else { snapshot.registrations.clone() },
         )
         .await?;
         if !again.is_empty() {
@@ -81,6 +81,10 @@ impl Backups {
                 "; re-registered repositories that were removed after the snapshot ({}): {names}",
                 again.len()
             );
+        }
+        // This follows the registrations, or the leader would remove the uploads again.
+        if let Some(note) = scip::restore(&from, &snapshot, &self.store).await? {
+            summary += &format!("\n{note}");
         }
         Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0, purge: None })
     }
@@ -106,7 +110,8 @@ impl Backups {
             }
         }
         restore_repositories(&from, &snapshot, wanted, &to).await?;
-        let notes = restore_settings(&from, &snapshot, wanted, &to).await?;
+        let mut notes = restore_settings(&from, &snapshot, wanted, &to).await?;
+        notes.extend(scip::restore(&from, &snapshot, &to).await?);
         let restored =
             Generations::only(partitions, generation_entry(&snapshot, restored_state(wanted)));
         Generations::update(&to, partitions, |all| {

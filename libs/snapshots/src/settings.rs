@@ -58,6 +58,7 @@ pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, CodedError> 
         connections: encode(&connections),
         connections_with_token,
         schedule: schedule::read(store).await?.unwrap_or_default().encode_to_vec().into(),
+        scip_uploads: encode(&crate::scip::read(store).await?),
     })
 }
 

@@ -34,6 +34,7 @@ pub(crate) async fn verify(
     let damaged: Vec<_> =
         progress.each_segment(snapshot, AT_ONCE, damage).await?.into_iter().flatten().collect();
     if damaged.is_empty() {
+        crate::scip::verify(store, snapshot).await?;
         let Some(settings) = &snapshot.settings else { return Ok(()) };
         return crate::settings::verify(store, settings).await;
     }

@@ -14,10 +14,13 @@
 //! snapshots/{name}.pb                                     a snapshot
 //! plugins/catalogue/{number:020}.json                     the highest number lists published and installed plugins
 //! plugins/components/{sha256 in hex}.wasm                 a version of a plugin
+//! scip/uploads/{repository's hash}/{id}.pb                the description of a SCIP upload, which makes it visible
+//! scip/parts/{repository's hash}/{id}-{number:06}.pb      a part of a SCIP upload
 //! probe/{random}                                          a temporary object for the start-up probe
 //! marker                                                  marks an external store that holds generations
 //! ```
 
+use crate::UploadKey;
 use ax_model::{Epoch, Generation, ManifestVersion, Offset, SegmentId, ShardId, StoredBlob};
 use object_store::path::Path;
 use uuid::Uuid;
@@ -287,6 +290,36 @@ pub(crate) fn component(sha256: &str) -> Path {
     components().join(format!("{sha256}.wasm"))
 }
 
+pub(crate) fn scip_uploads() -> Path {
+    Path::from("scip/uploads")
+}
+
+pub(crate) fn scip_upload(key: &UploadKey) -> Path {
+    scip_uploads().join(key.repo.to_string()).join(format!("{}.pb", key.id))
+}
+
+/// Returns the directory with the parts of one repository's uploads, or of all uploads.
+pub(crate) fn scip_parts(repo: Option<RecordId>) -> Path {
+    repo.iter().fold(Path::from("scip/parts"), |path, repo| path.join(repo.to_string()))
+}
+
+pub(crate) fn scip_part(key: &UploadKey, number: u32) -> Path {
+    scip_parts(Some(key.repo)).join(format!("{}-{number:06}.pb", key.id))
+}
+
+/// Parses the path of an upload's description. Returns `None` for an unrecognised object.
+pub(crate) fn parse_scip_upload(path: &Path) -> Option<UploadKey> {
+    let repo = RecordId::from_hex(path.parts().rev().nth(1)?.as_ref())?;
+    Some(UploadKey { repo, id: path.filename()?.strip_suffix(".pb")?.to_owned() })
+}
+
+/// Parses the upload and the number from a part's path. Returns `None` for an unrecognised object.
+pub(crate) fn parse_scip_part(path: &Path) -> Option<(UploadKey, u32)> {
+    let UploadKey { repo, id: name } = parse_scip_upload(path)?;
+    let (id, number) = name.split_once('-')?;
+    Some((UploadKey { repo, id: id.to_owned() }, number.parse().ok()?))
+}
+
 pub(crate) fn probe(unique: Uuid) -> Path {
     Path::from(format!("probe/{}", unique.simple()))
 }
@@ -316,6 +349,10 @@ mod tests {
         let folder = "records/shapes/11c2d919fd6c85afac01ebb43028dc39";
         assert_eq!(name.as_ref(), format!("{folder}/00000000000000000042.pb"));
         assert_eq!(parse_record_path(&name), Some((id, 42)));
+        let (key, repo) = (UploadKey { repo: id, id: "ab".into() }, id.to_string());
+        assert_eq!(scip_upload(&key).as_ref(), format!("scip/uploads/{repo}/ab.pb"));
+        assert_eq!(scip_part(&key, 7).as_ref(), format!("scip/parts/{repo}/ab-000007.pb"));
+        assert_eq!(parse_scip_part(&scip_part(&key, 7)), Some((key, 7)));
     }
 
     #[test]

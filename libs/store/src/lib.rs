@@ -25,6 +25,7 @@ mod probe;
 mod quarantine;
 mod records;
 mod retry;
+mod scip;
 mod segments;
 mod shard;
 mod snapshots;
@@ -49,6 +50,7 @@ pub use packing::{
 pub use quarantine::Quarantined;
 pub use records::{RecordVersion, StoredRecord};
 pub use retry::RetryPolicy;
+pub use scip::{ListedParts, ListedUploads, ScipStore, UploadKey};
 pub use segments::{FrameReader, ListedSegment};
 pub use shard::ShardStore;
 pub use snapshots::{Snapshot, Snapshots, is_snapshot_name};

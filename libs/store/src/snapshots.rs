@@ -5,13 +5,15 @@
 //! so no snapshot references a segment that is being deleted.
 
 use crate::{
-    ShardStore, Store, StoreError, layout,
+    ShardStore, Store, StoreError, UploadKey, layout,
     manifest::{self, Kind, packed},
     objects::Objects,
 };
 use ax_model::{Generation, Manifest, SegmentEntry, SegmentId, Sharding};
 use ax_proto::cluster::{self as wire, IngestCheckpoint, Registration, Schema, SnapshotSettings};
+use ax_proto::scip::Upload;
 use object_store::ObjectMeta;
+use prost::Message as _;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -49,6 +51,12 @@ impl Snapshot {
     /// Returns all segments, each with its manifest.
     pub fn segments(&self) -> impl Iterator<Item = (&Manifest, &SegmentEntry)> {
         self.manifests.iter().flat_map(|it| it.segments.iter().map(move |entry| (it, entry)))
+    }
+
+    /// Returns the SCIP uploads.
+    pub fn scip_uploads(&self) -> Vec<Upload> {
+        let encoded = self.settings.iter().flat_map(|settings| &settings.scip_uploads);
+        encoded.filter_map(|bytes| Upload::decode(bytes.clone()).ok()).collect()
     }
 
     /// Returns the total stored size of the segments.
@@ -141,8 +149,8 @@ impl Snapshots {
         }))
     }
 
-    /// Lists all snapshots, oldest first, without their registrations, checkpoints and settings.
-    /// Also returns an error for each corrupt snapshot.
+    /// Lists all snapshots, oldest first, without their registrations, checkpoints and settings,
+    /// apart from a summary of each SCIP upload. Also returns an error for each corrupt snapshot.
     pub async fn list(&self) -> Result<(Vec<Arc<Snapshot>>, Vec<StoreError>), StoreError> {
         let found = self.objects.list(&layout::snapshots(), None).await?;
         let mut listed = self.listed.lock().await;
@@ -173,22 +181,39 @@ impl Snapshots {
     /// Returns the segments of a shard that snapshots reference. Fails if any snapshot is corrupt,
     /// because its segments are unknown.
     pub async fn pinned(&self, shard: &ShardStore) -> Result<BTreeSet<SegmentId>, StoreError> {
-        let (all, mut damaged) = self.list().await?;
-        if let Some(error) = damaged.pop() {
-            return Err(error);
-        }
+        let all = self.list_intact().await?;
         let manifests = all.iter().flat_map(|snapshot| &snapshot.manifests);
         let of_shard =
             manifests.filter(|it| (it.generation, it.shard) == (shard.generation(), shard.shard()));
         Ok(of_shard.flat_map(|it| &it.segments).map(|entry| entry.id.clone()).collect())
     }
+
+    /// Returns the SCIP uploads that snapshots reference. Fails if any snapshot is corrupt.
+    pub async fn pinned_uploads(&self) -> Result<BTreeSet<UploadKey>, StoreError> {
+        let all = self.list_intact().await?;
+        Ok(all.iter().flat_map(|snapshot| snapshot.scip_uploads()).map(|it| (&it).into()).collect())
+    }
+
+    async fn list_intact(&self) -> Result<Vec<Arc<Snapshot>>, StoreError> {
+        let (all, mut damaged) = self.list().await?;
+        damaged.pop().map_or(Ok(all), Err)
+    }
 }
 
 fn without_records(snapshot: Snapshot) -> Arc<Snapshot> {
+    let summary = |upload: &Upload| Upload {
+        id: upload.id.clone(),
+        repo: upload.repo.clone(),
+        num_document_parts: upload.num_document_parts,
+        ..Upload::default()
+    };
+    let scip_uploads =
+        snapshot.scip_uploads().iter().map(|it| summary(it).encode_to_vec().into()).collect();
+    let settings = SnapshotSettings { scip_uploads, ..SnapshotSettings::default() };
     Arc::new(Snapshot {
         registrations: Vec::new(),
         checkpoints: Vec::new(),
-        settings: None,
+        settings: Some(settings).filter(|settings| !settings.scip_uploads.is_empty()),
         ..snapshot
     })
 }

@@ -10,7 +10,7 @@
   (function_signature name: (identifier) @name)
   (getter_signature name: (identifier) @name)
   (setter_signature name: (identifier) @name)
-  (factory_constructor_signature name: (identifier) . name: (identifier) @name)
+  (factory_constructor_signature name: (identifier) @name . parameters: (_))
 ])) @method
 (member_declaration (declaration (function_signature name: (identifier) @name)) @method)
 (member_declaration (declaration (constructor_signature . name: (identifier) @name)) @method)
@@ -23,6 +23,16 @@
   (static_final_declaration_list (static_final_declaration name: (identifier) @name) @constant))
 (top_level_variable_declaration
   (initialized_identifier_list (initialized_identifier name: (identifier) @name) @variable))
+(extension_type_declaration name: (extension_type_name . (identifier) @name)) @class
+(extension_type_representation name: (identifier) @name) @field
+(getter_declaration signature: (getter_signature name: (identifier) @name)) @function
+(setter_declaration signature: (setter_signature name: (identifier) @name)) @function
+(member_declaration (declaration [
+  (getter_signature name: (identifier) @name)
+  (setter_signature name: (identifier) @name)
+  (constant_constructor_signature name: (identifier) @name . parameters: (_))
+  (redirecting_factory_constructor_signature name: (identifier) @name . parameters: (_))
+]) @method)
 
 ; no code
 [(comment) (documentation_comment) (string_literal)] @text

@@ -7,9 +7,10 @@
   (arguments . [
     (identifier) @name
     (call target: (identifier) @name)
-    (binary_operator left: (call target: (identifier) @name) operator: "when")
+    (binary_operator left: [(identifier) @name (call target: (identifier) @name)] operator: "when")
   ])
-  (#any-of? @_def "def" "defp" "defdelegate" "defguard" "defguardp" "defn")) @function
+  (#any-of? @_def "def" "defp" "defdelegate" "defguard" "defguardp" "defn" "defnp")
+  (#not-eq? @name "unquote")) @function
 (call target: (identifier) @_def
   (arguments . [
     (identifier) @name
@@ -17,6 +18,19 @@
     (binary_operator left: (call target: (identifier) @name) operator: "when")
   ])
   (#any-of? @_def "defmacro" "defmacrop")) @macro
+(unary_operator operand: (call target: (identifier) @_def
+  (arguments . (binary_operator left: [(identifier) @name (call target: (identifier) @name)])))
+  (#any-of? @_def "type" "typep" "opaque")) @type
+(unary_operator operand: (call target: (identifier) @_def
+  (arguments . (binary_operator left: [
+    (call target: (identifier) @name)
+    (binary_operator left: (call target: (identifier) @name))
+  ])))
+  (#any-of? @_def "callback" "macrocallback")) @function
+(call target: (identifier) @_def (arguments . [(list) (keywords)] @names)
+  (#any-of? @_def "defstruct" "defexception")) @field
+(call target: (dot right: (identifier) @_def) (arguments . (atom) @name)
+  (#any-of? @_def "defrecord" "defrecordp")) @struct
 
 ; no code
 [(comment) (quoted_content) (charlist)] @text

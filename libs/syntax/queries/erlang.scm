@@ -5,6 +5,7 @@
 (pp_define lhs: (macro_lhs name: [(var) (atom)] @name)) @macro
 (type_alias name: (type_name name: (atom) @name)) @type
 (opaque name: (type_name name: (atom) @name)) @type
+(callback fun: (atom) @name) @function
 
 ; no code
 [(comment) (string)] @text

@@ -15,9 +15,15 @@
 (type_alias name: (type_identifier) @name) @type
 (method_elem name: (field_identifier) @name) @method
 (field_declaration name: (field_identifier) @name) @field
-(source_file (const_declaration (const_spec name: (identifier) @name) @constant))
+(source_file (const_declaration (const_spec (identifier) @name) @constant))
 (source_file (var_declaration (var_spec name: (identifier) @name) @variable))
 (source_file (var_declaration (var_spec_list (var_spec name: (identifier) @name) @variable)))
+; an embedded field has the name of its type
+(field_declaration !name type: [
+  (type_identifier) @name
+  (qualified_type name: (type_identifier) @name)
+  (generic_type type: [(type_identifier) @name (qualified_type name: (type_identifier) @name)])
+]) @field
 
 ; no code
 [(comment) (interpreted_string_literal) (raw_string_literal) (rune_literal)] @text

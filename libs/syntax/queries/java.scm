@@ -10,6 +10,12 @@
 (compact_constructor_declaration name: (identifier) @name) @method
 (field_declaration declarator: (variable_declarator name: (identifier) @name)) @field
 (constant_declaration declarator: (variable_declarator name: (identifier) @name)) @constant
+(record_declaration parameters: (formal_parameters [
+  (formal_parameter name: (identifier) @name)
+  (spread_parameter (variable_declarator name: (identifier) @name))
+] @field))
+(package_declaration [(identifier) (scoped_identifier)] @name) @module
+(module_declaration name: (_) @name) @module
 
 ; no code
 [(line_comment) (block_comment) (string_fragment) (multiline_string_fragment) (character_literal)] @text

@@ -9,6 +9,8 @@
 (source_file (property_declaration (variable_declaration (identifier) @name)) @variable)
 (class_body (property_declaration (variable_declaration (identifier) @name)) @field)
 (class_parameter ["val" "var"] (identifier) @name) @field
+(enum_class_body (property_declaration (variable_declaration (identifier) @name)) @field)
+(package_header (qualified_identifier) @name) @module
 
 ; no code
 [(line_comment) (block_comment) (string_content) (character_literal)] @text

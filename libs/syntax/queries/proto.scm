@@ -7,6 +7,8 @@
 (map_field (type) . (identifier) @name) @field
 (oneof . (identifier) @name) @field
 (oneof_field (type) . (identifier) @name) @field
+(package (full_ident) @name) @module
+(group (message_name (identifier) @name)) @struct
 
 ; no code
 [(comment) (string)] @text

@@ -1,5 +1,7 @@
-(binary_operator lhs: (identifier) @name operator: ["<-" "<<-" "="] rhs: (function_definition)) @function
-(program (binary_operator lhs: (identifier) @name operator: ["<-" "="]) @variable)
+(binary_operator lhs: [(identifier) (string)] @name operator: ["<-" "<<-" "="] rhs: (function_definition)) @function
+(binary_operator lhs: (identifier) @names operator: ["<-" "="]) @variable
+(function_definition) @local
+(argument value: (braced_expression) @local)
 (call function: (identifier) @_set
   arguments: (arguments . argument: (argument value: (string content: (string_content) @name)))
   (#any-of? @_set "setClass" "setRefClass" "R6Class")) @class

@@ -20,6 +20,8 @@
     (generic_type type: (scoped_type_identifier name: (type_identifier) @name))
     (reference_type type: (type_identifier) @name)
   ]) @scope
+(source_file (macro_invocation (token_tree . "{") @items))
+(declaration_list (macro_invocation (token_tree . "{") @items))
 
 ; no code
 [(line_comment) (block_comment) (string_literal) (raw_string_literal) (char_literal)] @text

@@ -9,10 +9,13 @@
 (function_declaration name: (_) @name) @function
 (type_definition name: (type_identifier) @name) @type
 (given_definition name: (identifier) @name) @variable
-(template_body (val_definition pattern: (identifier) @name) @field)
-(template_body (var_definition pattern: (identifier) @name) @field)
-(template_body (val_declaration name: (identifier) @name) @field)
-(compilation_unit (val_definition pattern: (identifier) @name) @constant)
+(package_object name: (identifier) @name) @module
+(template_body [(val_definition pattern: (_) @names) (var_definition pattern: (_) @names)] @field)
+(template_body [(val_declaration name: (identifier) @name) (var_declaration name: (identifier) @name)] @field)
+(compilation_unit (val_definition pattern: (_) @names) @constant)
+(compilation_unit (var_definition pattern: (_) @names) @variable)
+(class_definition "case" (class_parameters (class_parameter name: (identifier) @name) @field))
+(class_parameter ["val" "var"] name: (identifier) @name) @field
 
 ; no code
 [(comment) (block_comment) (string) (interpolated_string) (character_literal)] @text

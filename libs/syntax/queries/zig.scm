@@ -9,6 +9,8 @@
 (struct_declaration (container_field name: (identifier) @name) @field)
 (union_declaration (container_field name: (identifier) @name) @field)
 (error_set_declaration (identifier) @name @variant)
+(struct_declaration (variable_declaration "const" . (identifier) @name) @constant)
+(struct_declaration (variable_declaration "var" . (identifier) @name) @variable)
 
 ; no code
 [(comment) (string) (multiline_string) (character)] @text

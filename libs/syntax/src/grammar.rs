@@ -8,7 +8,7 @@ use tree_sitter_language::LanguageFn;
 use crate::Kind;
 
 macro_rules! grammars {
-    ($($name:ident = $language:expr, $query:literal;)*) => {
+    ($($name:ident = $language:expr $(, $query:literal)?;)*) => {
         /// A built-in grammar.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub(crate) enum Grammar { $($name,)* }
@@ -23,7 +23,7 @@ macro_rules! grammars {
             }
 
             fn query(self) -> &'static str {
-                match self { $(Grammar::$name => include_str!(concat!("../queries/", $query)),)* }
+                match self { $(Grammar::$name => concat!($(include_str!(concat!("../queries/", $query)))?),)* }
             }
 
             /// Returns the compiled grammar, compiling it on first use.
@@ -39,12 +39,12 @@ macro_rules! grammars {
     };
 }
 
-// tidy: table. One row per grammar: its parser and the file of its query.
+// tidy: table. One row per grammar: its parser and the file of its query, if it has one.
 grammars! {
     Bash = tree_sitter_bash::LANGUAGE, "bash.scm";
-    C = tree_sitter_c::LANGUAGE, "c.scm";
+    C = tree_sitter_c::LANGUAGE;
     CSharp = tree_sitter_c_sharp::LANGUAGE, "c_sharp.scm";
-    Cpp = tree_sitter_cpp::LANGUAGE, "cpp.scm";
+    Cpp = tree_sitter_cpp::LANGUAGE;
     Dart = tree_sitter_dart::LANGUAGE, "dart.scm";
     Elixir = tree_sitter_elixir::LANGUAGE, "elixir.scm";
     Erlang = tree_sitter_erlang::LANGUAGE, "erlang.scm";
@@ -61,6 +61,7 @@ grammars! {
     Ruby = tree_sitter_ruby::LANGUAGE, "ruby.scm";
     Rust = tree_sitter_rust::LANGUAGE, "rust.scm";
     Scala = tree_sitter_scala::LANGUAGE, "scala.scm";
+    Starlark = tree_sitter_python::LANGUAGE, "starlark.scm";
     Swift = tree_sitter_swift::LANGUAGE, "swift.scm";
     Tsx = tree_sitter_typescript::LANGUAGE_TSX, "typescript.scm";
     TypeScript = tree_sitter_typescript::LANGUAGE_TYPESCRIPT, "typescript.scm";
@@ -68,6 +69,11 @@ grammars! {
 }
 
 impl Grammar {
+    /// Checks whether definitions come from [`c_family`](crate::c_family) instead of a query.
+    pub(crate) fn is_c_family(self) -> bool {
+        matches!(self, Grammar::C | Grammar::Cpp)
+    }
+
     /// Returns the cost of parsing and extraction. It was measured on unstripped C files, and is
     /// assumed to be the same for other languages.
     pub(crate) fn nanos_per_byte(self) -> u64 {
@@ -84,12 +90,25 @@ pub(crate) struct Compiled {
     pub roles: Vec<Role>,
 }
 
-/// The role of a capture. Queries use `@name`, `@container`, `@scope`, `@KIND`, `@text` and
-/// `@code`. Captures that start with `_` are used in pattern predicates.
+/// The role of a capture. A capture is named after its role in lower case, or after a symbol kind.
+/// Captures that start with `_` are used in pattern predicates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
     /// The name of the definition.
     Name,
+    /// A name or destructuring pattern. It defines nothing inside a [`Role::Local`], and defines
+    /// fields inside a type.
+    Names,
+    /// An object literal or type whose keys are fields, unless it is inside a [`Role::Local`].
+    Keys,
+    /// A function or block whose variables are local.
+    Local,
+    /// The name of a field that a method declares for the enclosing type.
+    Member,
+    /// The name of a namespace that extends to the next such namespace, or to the end of the file.
+    Header,
+    /// The body of a macro call, including its brackets, which may contain declarations.
+    Items,
     /// The name of the owning type, if the definition specifies it.
     Container,
     /// The whole definition.
@@ -117,6 +136,12 @@ impl Compiled {
 fn role(capture: &str) -> Role {
     match capture {
         "name" => Role::Name,
+        "names" => Role::Names,
+        "keys" => Role::Keys,
+        "local" => Role::Local,
+        "member" => Role::Member,
+        "header" => Role::Header,
+        "items" => Role::Items,
         "container" => Role::Container,
         "scope" => Role::Scope,
         "text" => Role::Text,
@@ -135,7 +160,7 @@ mod tests {
 
     #[test]
     fn every_query_compiles() {
-        for grammar in Grammar::ALL {
+        for grammar in Grammar::ALL.iter().filter(|grammar| !grammar.is_c_family()) {
             assert!(grammar.compiled().query.pattern_count() > 0, "{grammar:?}");
         }
     }

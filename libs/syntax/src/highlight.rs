@@ -10,7 +10,7 @@ use tree_sitter::{Node, TreeCursor};
 use crate::{
     Budget, Language,
     component::{grammar_for, parsed_text},
-    extract::parse,
+    parser::parse,
     thread_timer::ThreadTimer,
 };
 

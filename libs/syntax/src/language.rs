@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use linguist::definitions;
 
+use crate::c_family;
 use crate::grammar::Grammar;
 use crate::languages::{GRAMMARS, MORE_NAMES, USUAL};
+use crate::scanners::{self, scanner_for};
 
 /// A programming or text language. Languages are compared by name.
 #[derive(Debug)]
@@ -30,7 +32,7 @@ pub struct Language {
 impl Language {
     /// Checks whether [`outline`](crate::outline) can extract definitions for this language.
     pub fn has_definitions(&self) -> bool {
-        self.grammar.is_some()
+        self.grammar.is_some() || scanner_for(self).is_some()
     }
 
     /// Checks whether a search for `wanted` matches files in this language.
@@ -49,7 +51,19 @@ impl Language {
     }
 
     /// Estimates the time that [`outline`](crate::outline) takes for `num_bytes` of text on one
-    /// modern core. Returns zero if there is no grammar.
+    /// modern core. Returns zero if the language is not supported.
+    pub fn outline_time(&self, num_bytes: usize) -> Duration {
+        if self.grammar.is_some_and(Grammar::is_c_family) {
+            return Duration::from_nanos(c_family::NANOS_PER_BYTE.saturating_mul(num_bytes as u64));
+        }
+        if scanner_for(self).is_some() {
+            return Duration::from_nanos(scanners::NANOS_PER_BYTE.saturating_mul(num_bytes as u64));
+        }
+        self.parsing_time(num_bytes)
+    }
+
+    /// Estimates the time to build a syntax tree, as [`highlight`](crate::highlight()) does, for
+    /// `num_bytes` of text on one modern core. Returns zero if there is no grammar.
     pub fn parsing_time(&self, num_bytes: usize) -> Duration {
         let nanos = self.grammar.map_or(0, |grammar| grammar.nanos_per_byte());
         Duration::from_nanos(nanos.saturating_mul(num_bytes as u64))
@@ -148,7 +162,7 @@ pub(crate) fn usual(extension: &str) -> Option<&'static Language> {
     let is_first =
         |one: &&&Language| one.extensions.first().is_some_and(|first| first == extension);
     named
-        .or_else(|| having.iter().find(|one| one.has_definitions()))
+        .or_else(|| having.iter().find(|one| one.grammar.is_some()))
         .or_else(|| having.iter().find(is_first))
         .or_else(|| having.first())
         .copied()

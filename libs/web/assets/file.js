@@ -1,9 +1,11 @@
-// The file page: line selection, match navigation, permanent links and the symbol panel.
-import { Latest, all, goTo, onClick, one, say, urlOf } from "./dom.js";
+// The file page: line selection, match navigation, permanent links and the selection of symbols.
+import { all, goTo, onClick, one, say, urlOf } from "./dom.js";
+import { hideHover, showHover } from "./hover.js";
+import { hidePanel, showPanel, startPanel } from "./panel.js";
 
-const NAME = /[\p{L}_$][\p{L}\p{N}_$]*/gu;
+/** @type {() => RegExp} Matches names by the rules of the file's language. */
+const namePattern = () => new RegExp(one("#source")?.dataset.pattern ?? "[]", "gu");
 
-const requests = new Latest();
 /** The line where the selection started, and the line where it ends now. */
 let [anchor, current] = [0, 0];
 /** The UTF-16 offset of the selected symbol in the current line, or negative if there is none. */
@@ -13,8 +15,13 @@ let column = -1;
 const row = (number) => document.getElementById(`L${number}`);
 /** @type {(within: Element) => number} */
 const numberOf = (within) => Number(within.closest(".row")?.id.slice(1));
-/** @type {() => RegExpExecArray[]} */
-const names = () => [...(one(`#L${current} code`)?.textContent ?? "").matchAll(NAME)];
+/** @type {(line?: number) => RegExpExecArray[]} */
+const names = (line = current) => [...(one(`#L${line} code`)?.textContent ?? "").matchAll(namePattern())];
+/** @type {(line: number, name: RegExpExecArray) => string} Returns the URL of the page about a symbol. */
+const addressOf = (line, name) => {
+  const col = Array.from(name.input.slice(0, name.index + name[0].length)).length;
+  return `${one("#source")?.dataset.name}&line=${line}&col=${col}&symbol=${encodeURIComponent(name[0])}`;
+};
 
 /** @returns {void} */
 export function startFile() {
@@ -27,7 +34,9 @@ export function startFile() {
   onClick("#source code", onCode);
   onClick("[data-step]", (button) => stepMatch(Number(button.dataset.step)));
   onClick("#permanent", copyLink);
-  onClick("#panel > button", closePanel);
+  onClick("#close-panel", closePanel);
+  document.addEventListener("mousemove", onPointer);
+  startPanel();
   if (location.hash) followHash();
   else stepMatch(1);
   showInTree();
@@ -64,6 +73,7 @@ function select(from, to, block) {
     link.setAttribute("href", link.dataset.file + link.dataset.lines?.replace("FROM", `${first}`).replace("TO", `${last}`));
   }
   CSS.highlights?.delete("name");
+  hideHover();
   goTo(row(to), block);
   history.replaceState(null, "", first === last ? `#L${first}` : `#L${first}-L${last}`);
 }
@@ -112,27 +122,50 @@ export function stepMatch(by) {
 /** @param {number} by */
 export function stepName(by) {
   const next = by > 0 ? names().find((it) => it.index > column) : names().findLast((it) => column < 0 || it.index < column);
-  if (next) chooseName(next);
+  if (!next) return;
+  chooseName(next);
+  showHover(addressOf(current, next), rangeOf(current, next));
 }
 
 /** @param {RegExpExecArray} name */
 function chooseName(name) {
   column = name.index;
-  const texts = document.createTreeWalker(one(`#L${current} code`) ?? document, NodeFilter.SHOW_TEXT);
-  const [range, end] = [new Range(), column + name[0].length];
-  for (let at = 0, text; at < end && (text = texts.nextNode()); at += text.textContent?.length ?? 0) {
-    const length = text.textContent?.length ?? 0;
-    if (at <= column) range.setStart(text, Math.min(column - at, length));
-    range.setEnd(text, Math.min(end - at, length));
-  }
-  CSS.highlights?.set("name", new Highlight(range));
+  CSS.highlights?.set("name", new Highlight(rangeOf(current, name)));
   say(name[0], false);
 }
 
-/** @type {(node: Node, offset: number) => number} Converts a DOM position to a column in the current line. */
-const columnAt = (node, offset) => {
+/** @type {(line: number, name: RegExpExecArray) => Range} */
+function rangeOf(line, name) {
+  const texts = document.createTreeWalker(one(`#L${line} code`) ?? document, NodeFilter.SHOW_TEXT);
+  const [range, end] = [new Range(), name.index + name[0].length];
+  for (let at = 0, text; at < end && (text = texts.nextNode()); at += text.textContent?.length ?? 0) {
+    const length = text.textContent?.length ?? 0;
+    if (at <= name.index) range.setStart(text, Math.min(name.index - at, length));
+    range.setEnd(text, Math.min(end - at, length));
+  }
+  return range;
+}
+
+/** @param {MouseEvent} event Shows the hover for the symbol under the pointer, except in keywords, strings and comments. */
+function onPointer({ target, buttons, clientX: x, clientY: y }) {
+  if (!(target instanceof Element) || target.closest("#hover")) return;
+  const caret = !buttons && target.closest("#source code") && !target.matches(".k, .s, .c") && document.caretPositionFromPoint?.(x, y);
+  if (!caret) return hideHover();
+  const line = numberOf(target);
+  const name = nameAt(line, columnAt(caret.offsetNode, caret.offset, line));
+  const range = name && rangeOf(line, name);
+  // The caret is also next to a name when the pointer is beyond the end of the line.
+  if (range && x <= range.getBoundingClientRect().right) showHover(addressOf(line, name), range);
+  else hideHover();
+}
+
+/** @type {(line: number, at: number) => RegExpExecArray | undefined} */
+const nameAt = (line, at) => names(line).find((it) => it.index <= at && at <= it.index + it[0].length);
+
+/** @type {(node: Node, offset: number, line?: number) => number} Converts a DOM position to a column. */
+const columnAt = (node, offset, line = current) => {
   const before = new Range();
-  before.setStart(one(`#L${current} code`) ?? node, 0);
+  before.setStart(one(`#L${line} code`) ?? node, 0);
   before.setEnd(node, offset);
   return before.toString().length;
 };
@@ -154,26 +187,18 @@ async function onCode(code) {
 export async function openName(takesFocus) {
   const usual = one(`#L${current} mark`) ?? one(`#L${current} .f`);
   if (column < 0) column = usual ? columnAt(usual, 0) : (names()[0]?.index ?? -1);
-  const [name, panel] = [names().find((it) => it.index <= column && column <= it.index + it[0].length), one("#panel")];
-  if (!name || !panel) return;
+  const name = nameAt(current, column);
+  if (!name) return;
   chooseName(name);
-  const col = Array.from(name.input.slice(0, name.index + name[0].length)).length;
-  const answer = await requests.load(`${one("#source")?.dataset.name}&line=${current}&col=${col}&symbol=${encodeURIComponent(name[0])}`);
-  if (answer instanceof Error) say(answer);
-  if (!(answer instanceof Document)) return;
-  const close = Object.assign(document.createElement("button"), { className: "quiet", textContent: "Close" });
-  panel.replaceChildren(close, ...all("main > *", answer));
-  panel.hidden = false;
-  panel.scrollTop = 0;
+  hideHover();
+  const panel = await showPanel(addressOf(current, name));
+  if (!panel) return;
   row(current)?.scrollIntoView({ block: "nearest" });
   if (takesFocus) goTo(one("[data-result]", panel) ?? panel);
 }
 
 /** @returns {void} */
 export function closePanel() {
-  requests.cancel();
-  for (const panel of all("#panel:not([hidden])")) {
-    panel.hidden = true;
-    goTo(row(current));
-  }
+  hideHover();
+  if (hidePanel()) goTo(row(current));
 }

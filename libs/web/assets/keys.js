@@ -1,6 +1,7 @@
 // Single-key shortcuts. They are ignored in input fields and can be disabled (WCAG 2.1.4).
 import { BASE, all, box, goTo, kept, onClick, onContent, one } from "./dom.js";
 import { closePanel, copyLink, openName, stepLine, stepMatch, stepName } from "./file.js";
+import { stepReference } from "./panel.js";
 
 const areOn = kept("keys", true);
 const dialog = /** @type {HTMLDialogElement} */ (one("#keys"));
@@ -18,6 +19,8 @@ const KEYS = {
   o: () => (one(".row:focus") ? openName(true) : one("main a:focus")?.click()),
   n: () => stepMatch(1),
   p: () => stepMatch(-1),
+  "]": () => stepReference(1),
+  "[": () => stepReference(-1),
   t: () => location.assign(one("#finder")?.getAttribute("href") ?? `${BASE}/files`),
   y: copyLink,
 };

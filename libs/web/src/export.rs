@@ -21,11 +21,12 @@ const MAX_BYTES: usize = 64 << 20;
 /// Maximum number of matching lines, which lets the search stop early.
 const MAX_LINES: u32 = 500_000;
 
-/// Renders the links that download the results of `query`.
-pub(super) fn links(query: &str) -> Markup {
+/// Renders the links that download the results of `query`, after the link to its `trend`.
+pub(super) fn links(query: &str, trend: Option<&str>) -> Markup {
     let link = |format: &str| address("/export", &[("q", query), ("format", format)]);
     html! {
         p class="export" {
+            @if let Some(trend) = trend { a href=(trend) { "Trend" } " · " }
             "Export as " a href=(link("csv")) { "CSV" } " or " a href=(link("jsonl")) { "JSON Lines" }
         }
     }

@@ -4,21 +4,23 @@ use crate::{
     Visit,
     code::{self, Colours},
     code_host::Site,
+    history::blame,
     html::{Name, quantity},
-    log, preview,
+    preview,
     search::matches_in,
     tree::{self, Tree},
-    version::{Age, Version, history},
+    version::{Age, Version},
 };
+use ax_api::history::BlameRangeBody;
 use ax_engine::{Stop, matching_lines};
 use ax_model::CodedError;
-use ax_proto::search::{Commit, HistoryPart, Line, SearchOptions};
+use ax_proto::search::{Line, SearchOptions};
 use ax_query::Atom;
 use ax_query_node_search::{
     leaf::convert,
     root::{FoundFile, describe_stale},
 };
-use ax_syntax::{Budget, Definition, Kind, Token};
+use ax_syntax::{Budget, Definition, Kind, Token, outline_rows};
 use ax_telemetry::blocking;
 use axum::response::Response;
 use maud::{Markup, html};
@@ -37,6 +39,8 @@ const MAX_LINE_BYTES: usize = 4096;
 const BLOCK: usize = 40;
 /// Maximum number of definitions in the outline.
 const MAX_OUTLINE: usize = 1_000;
+/// Maximum indentation in the outline. The style sheet has a rule for each level.
+const MAX_OUTLINE_DEPTH: usize = 4;
 /// Time limit for finding matches in a version that is not indexed.
 const MATCHING_TIME: Duration = Duration::from_secs(1);
 
@@ -51,7 +55,7 @@ struct Shown {
     tree: Tree,
     site: Option<Site>,
     /// Empty unless the request asks for blame.
-    blame: Result<Vec<Commit>, CodedError>,
+    blame: Result<Vec<BlameRangeBody>, CodedError>,
 }
 
 /// Shows the file at `repo` and `path`, in the version that `branch`, `commit` and `blob` select.
@@ -67,7 +71,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
         matches(&visit, &version),
         Tree::around(&visit.state.root, &version),
         Site::of(&visit.state, &version.repo),
-        blame(&visit, &version)
+        blame::fetch(&visit, &version)
     );
     let unsearched = found.as_ref().err().cloned();
     let found = found.into_iter().flatten().map(|line| (line.number, line)).collect();
@@ -93,20 +97,6 @@ async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, CodedErr
             .map_err(|error| CodedError::new(error.code(), error.to_string()))
     };
     Ok(blocking(find).await??.iter().map(convert::line).collect())
-}
-
-async fn blame(visit: &Visit, version: &Version) -> Result<Vec<Commit>, CodedError> {
-    if !visit.params.switch("blame")? {
-        return Ok(Vec::new());
-    }
-    if version.is_notebook() {
-        let message = "git tracks the lines of a notebook's JSON, not those of its cells";
-        return Err(CodedError::new(ax_model::Code::NoHistory, message));
-    }
-    let found = history(visit, HistoryPart::Blame, &version.commit, "").await?;
-    let moved =
-        || CodedError::new(ax_model::Code::NoHistory, "the file is being indexed; try again");
-    (found.blob == version.file.blob).then_some(found.commits).ok_or_else(moved)
 }
 
 impl Shown {
@@ -193,7 +183,7 @@ impl Shown {
         let version @ Version { path, commit, file, .. } = &self.version;
         let on_host = self.site.as_ref().and_then(|site| site.file(commit, path));
         let pinned = [("commit", commit.as_str()), ("blob", &file.blob)];
-        let has_history = self.visit.state.history.is_some();
+        let has_history = self.visit.state.root.has_history();
         let is_blame_off = self.blame.as_ref().is_ok_and(Vec::is_empty);
         let (blame, text) = if is_blame_off { ("true", "Blame") } else { ("", "Hide blame") };
         let toggled = [pinned, [("q", self.visit.query()), ("blame", blame)]].concat();
@@ -225,15 +215,18 @@ impl Shown {
         let mut all_lines = text.split_terminator('\n');
         let lines: Vec<&str> = all_lines.by_ref().take(MAX_LINES).collect();
         let mut rows = (1u64..).zip(&lines).zip(code::offsets(&lines, 0));
-        let mut blame = self.blame.iter().flatten().peekable();
+        let mut ranges = self.blame.iter().flatten().peekable();
+        let class = if ranges.peek().is_some() { "code blamed" } else { "code" };
         let name_link = version.address("/name", &[("blob", &file.blob)]);
+        let name_pattern =
+            ax_syntax::IdentifierRules::for_language(&file.language).javascript_pattern();
         html! {
-            div id="source" class="code" data-name=(name_link) {
+            div id="source" class=(class) data-name=(name_link) data-pattern=(name_pattern) {
                 @for _ in 0..=lines.len() / BLOCK {
                     div class="block" {
                         @for ((number, line), at) in rows.by_ref().take(BLOCK) {
-                            @if let Some(commit) = blame.next_if(|commit| commit.line == number) {
-                                p class="commit" { (log::commit(version, commit)) }
+                            @if let Some(range) = ranges.next_if(|range| range.line == number) {
+                                (blame::entry(version, range))
                             }
                             (self.row(number, line, &tokens, at))
                         }
@@ -270,18 +263,17 @@ fn outline(file: &FoundFile) -> Markup {
     if all.is_empty() {
         return Markup::default();
     }
-    let (mut line, mut at) = (1, 0);
-    let numbered = all.iter().take(MAX_OUTLINE).map(|definition| {
-        let start = definition.start;
-        line += file.text[at.min(start)..start].iter().filter(|it| **it == b'\n').count();
-        at = start;
-        (line, definition)
-    });
-    let left_out = all.len().saturating_sub(MAX_OUTLINE);
+    let rows = outline_rows(&all);
+    let line_ends: Vec<_> = (0..file.text.len()).filter(|at| file.text[*at] == b'\n').collect();
+    let line = |start: usize| line_ends.partition_point(|end| *end < start) + 1;
+    let left_out = rows.len().saturating_sub(MAX_OUTLINE);
     let items = html! {
-        @for (line, Definition { name, kind, container, .. }) in numbered {
-            li class=[container.is_some().then_some("inner")] {
-                a href={ "#L" (line) } { (Name(name)) " " small { (kind.as_str()) } }
+        @for row in rows.iter().take(MAX_OUTLINE) {
+            li aria-level=(row.depth.min(MAX_OUTLINE_DEPTH) + 1) {
+                a href={ "#L" (line(row.start)) } {
+                    (Name(row.name))
+                    @if let Some(definition) = row.definition { " " small { (definition.kind.as_str()) } }
+                }
             }
         }
         @if left_out > 0 { li class="note" { "and " (left_out) " more" } }

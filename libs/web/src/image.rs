@@ -6,10 +6,9 @@
 use crate::{
     Visit,
     html::Name,
-    version::{Version, history},
+    version::{Version, read_from_git},
 };
 use ax_model::{Code, CodedError, SkipReason};
-use ax_proto::search::HistoryPart;
 use axum::response::{IntoResponse, Response};
 use http::header;
 use maud::{Markup, html};
@@ -33,7 +32,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let bytes = if is_svg(&version) {
         version.file.text.clone()
     } else if is_in_git(&visit, &version) {
-        history(&visit, HistoryPart::Text, &version.commit, &version.file.blob).await?.text
+        read_from_git(&visit, &version.commit, &version.file.blob).await?.text
     } else {
         return Err(unavailable());
     };
@@ -58,7 +57,7 @@ pub(super) fn is_in_git(visit: &Visit, version: &Version) -> bool {
         && reasons.contains(&file.skipped.as_str())
         && file.num_bytes <= MAX_BYTES
         && !commit.is_empty()
-        && visit.state.history.is_some()
+        && visit.state.root.has_history()
 }
 
 /// Renders the image for its file page.

@@ -22,6 +22,7 @@ const KEYS: &[(&str, &str)] = &[
     ("Enter o", "Open the result, or show the symbol's definitions and references"),
     ("← →", "Go to the previous or next symbol in the line"),
     ("n p", "Go to the next or previous match"),
+    ("] [", "Go to the next or previous reference in the panel"),
     ("t", "Find a file by part of its path"),
     ("y", "Get a permanent link"),
     ("?", "Show this list"),

@@ -4,7 +4,7 @@
 //! # Adding a page
 //!
 //! 1. Create a module with a handler, `async fn show(visit: Visit) -> Result<Response, CodedError>`.
-//!    `log.rs` is a short example. `visit.state.root` searches only the repositories that the caller
+//!    `history/log.rs` is an example. `visit.state.root` searches only the repositories that the caller
 //!    may read, but nothing else checks a scope. To show cluster data, such as the status, first
 //!    require the `operator` scope, as `plugins.rs` does.
 //! 2. Build the body with `maud::html!`. Wrap untrusted names, paths and messages in `html::Name`,
@@ -32,14 +32,15 @@ mod facets;
 mod file;
 mod finder;
 mod groups;
+mod history;
 mod html;
 mod image;
 mod install;
 mod layout;
-mod log;
 mod manual;
 mod markdown;
 mod names;
+mod navigation;
 mod onboarding;
 mod overview;
 mod parsed_files;
@@ -85,13 +86,17 @@ pub fn routes(prefix: &str) -> Router<HttpState> {
         .route("/export", page(Tab::Code, export::download))
         .route("/symbols", page(Tab::Symbols, names::symbols))
         .route("/files", page(Tab::Files, finder::show))
-        .route("/name", page(Tab::Code, names::name))
+        .route("/name", page(Tab::Code, navigation::name))
         .route("/file", page(Tab::Code, file::show))
         .route("/file/image", page(Tab::Code, image::show))
         .route("/tree", page(Tab::Code, tree::show))
-        .route("/log", page(Tab::Code, log::show))
+        .route("/log", page(Tab::Code, history::log::show))
+        .route("/commit", page(Tab::Code, history::commit::show))
+        .route("/compare", page(Tab::Code, history::compare::show))
+        .route("/trend", page(Tab::Code, history::trend::show))
         .route("/plugins", page(Tab::Code, plugins::show))
         .route("/part/lines", page(Tab::Code, search::lines))
+        .route("/part/hover", page(Tab::Code, navigation::hover))
         .route("/part/facets", page(Tab::Code, facets::show))
         .route("/part/suggestions", page(Tab::Code, suggest::show));
     base_path::add(prefix, pages)

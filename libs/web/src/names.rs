@@ -1,27 +1,41 @@
-//! Code navigation pages: symbol search, and the definitions and references of a symbol.
+//! The symbol search page, and the list of definitions that it shares with `navigation.rs`.
 
 use crate::{
     Visit, facets,
-    html::{Name, Text, address, file_address, marked, number, plural},
+    html::{Name, Text, address, file_address, number, plural},
     layout::{self, Head, Tab},
     search::MAX_FILES,
     suggestions,
 };
-use ax_api::params::Params;
-use ax_engine::{FileReferences, Occurrence, Symbol};
-use ax_model::{Code, CodedError};
-use ax_proto::search::{ReferenceQuestion, SymbolQuestion};
-use ax_query_node_http::{parse_navigate_options, parse_position, symbol_question};
-use ax_query_node_search::root::{NameSearch, NavigateAnswer, NavigateOptions};
-use axum::response::{IntoResponse as _, Redirect, Response};
+use ax_api::{navigate::Certainty, params::Params};
+use ax_engine::Symbol;
+use ax_model::CodedError;
+use ax_proto::search::Summary;
+use ax_query_node_http::{parse_navigate_options, symbol_question};
+use ax_query_node_search::{
+    navigation::{Definition, Definitions},
+    root::{NameSearch, NavigateOptions},
+};
+use axum::response::Response;
 use maud::{Markup, html};
+use std::collections::HashMap;
 
-/// Maximum number of occurrences shown per file.
-const LINES_PER_FILE: u32 = 12;
-
-/// Parameters that carry over to the next page.
-const PAGED: [&str; 11] =
-    ["q", "symbol", "repo", "path", "branch", "blob", "line", "col", "kind", "lang", "limit"];
+/// Parameters that carry over to the next page, and to a page with another filter.
+const KEPT: [&str; 13] = [
+    "q",
+    "symbol",
+    "repo",
+    "path",
+    "branch",
+    "blob",
+    "line",
+    "col",
+    "kind",
+    "lang",
+    "limit",
+    "in_repo",
+    "certainty",
+];
 
 /// Shows the definitions whose names contain the words of `q` and that match its filters.
 pub(super) async fn symbols(visit: Visit) -> Result<Response, CodedError> {
@@ -51,177 +65,137 @@ async fn symbol_results(visit: &Visit) -> Result<Markup, CodedError> {
         search => search?,
     };
     let found = root.symbols_or_advice(search, &options).await?;
-    let parsed = visit.parsed().await;
+    let (found, parsed) = (Definitions::from(found), visit.parsed().await);
     Ok(html! {
         (suggestions::partial(&found.summary))
         @if let Ok(parsed) = &parsed { (facets::chips(parsed, "/symbols")) }
-        (definitions(&found))
-        (next_page("/symbols", &visit.params, &found))
+        (definitions(&found, false))
+        (next_page("/symbols", &visit.params, found.found.len(), &found.summary))
     })
 }
 
-/// Shows the definitions and references of `symbol`, or of the identifier at a position.
-pub(super) async fn name(visit: Visit) -> Result<Response, CodedError> {
-    let params = &visit.params;
-    let named = match find(&visit).await {
-        // The file page can handle versions that are no longer indexed.
-        Err(fault)
-            if matches!(fault.code, Code::UnknownFile | Code::UnknownRepository)
-                && !params.text("blob").is_empty() =>
-        {
-            let file = ["repo", "path", "branch", "blob"].map(|it| (it, params.text(it)));
-            let link = format!("{}#L{}", address("/file", &file), params.number("line", 1)?);
-            return Ok(Redirect::to(&link).into_response());
-        }
-        named => named?,
-    };
-    let body = html! {
-        h1 class="crumb" { b { (Name(&named.name)) } }
-        (suggestions::partial(&named.definitions.summary))
-        (definitions(&named.definitions))
-        (references(&named.name, &named.references))
-        (next_page("/name", params, &named.references))
-    };
-    Ok(visit.page(&named.name, "", &body))
-}
-
-/// A symbol with its definitions and references.
-struct Named {
-    name: String,
-    definitions: NavigateAnswer<Symbol>,
-    references: NavigateAnswer<FileReferences>,
-}
-
-fn bounded(visit: &Visit) -> Result<NavigateOptions, CodedError> {
+/// Parses the options of a request, and limits the page size.
+pub(super) fn bounded(visit: &Visit) -> Result<NavigateOptions, CodedError> {
     let options = parse_navigate_options(&visit.params, visit.id.clone())?;
     Ok(NavigateOptions { limit: options.limit.min(MAX_FILES as u32), ..options })
 }
 
-async fn find(visit: &Visit) -> Result<Named, CodedError> {
-    let (root, params, options) = (&visit.state.root, &visit.params, bounded(visit)?);
-    let place = async { root.place(parse_position(params)?, &options).await }.await;
-    let (name, origin) = match params.text("symbol") {
-        "" => place.map(|place| (place.name, place.origin))?,
-        // Prefer the identifier at the position, because the language decides whether `$` is part
-        // of a name. Fall back to `symbol`, because that version of the file may no longer be
-        // indexed.
-        name => match place.ok().filter(|it| name.contains(&it.name) || it.name.contains(name)) {
-            Some(place) => (place.name, place.origin),
-            None => (name.to_owned(), Default::default()),
-        },
-    };
-    let meant = SymbolQuestion { name: name.clone(), ..Default::default() };
-    let used = ReferenceQuestion {
-        name: name.clone(),
-        max_per_file: LINES_PER_FILE,
-        ..Default::default()
-    };
-    // Only references are paginated. Every page shows the first definitions.
-    let first = NavigateOptions { offset: 0, ..options.clone() };
-    let (definitions, references) = futures::try_join!(
-        root.symbols(meant, &origin, &first),
-        root.references(used, &origin, &options)
-    )?;
-    Ok(Named { name, definitions, references })
+/// Returns the URL of the current page with some parameters changed. It starts at the first result
+/// unless `changed` has an offset.
+pub(super) fn changed_address(path: &str, params: &Params, changed: &[(&str, &str)]) -> String {
+    let kept = KEPT.into_iter().filter(|name| changed.iter().all(|(other, _)| name != other));
+    let all: Vec<_> = kept.map(|name| (name, params.text(name))).chain(changed.to_vec()).collect();
+    address(path, &all)
 }
 
-/// Renders a link to the next page, if there is one.
-fn next_page<T>(path: &'static str, params: &Params, found: &NavigateAnswer<T>) -> Markup {
-    if !found.summary.more || found.found.is_empty() {
+/// Renders a link to the page after the `count` results on this one, if there is such a page.
+pub(super) fn next_page(path: &str, params: &Params, count: usize, summary: &Summary) -> Markup {
+    if !summary.more || count == 0 {
         return Markup::default();
     }
     let passed: usize = params.text("offset").parse().unwrap_or(0);
-    let offset = (passed + found.found.len()).to_string();
-    let kept = PAGED.into_iter().map(|name| (name, params.text(name)));
-    let all: Vec<_> = kept.chain([("offset", offset.as_str())]).collect();
-    html! { p class="more" { a href=(address(path, &all)) { "Next page" } } }
+    let link = changed_address(path, params, &[("offset", &(passed + count).to_string())]);
+    html! { p class="more" { a href=(link) { "Next page" } } }
 }
 
-fn definitions(found: &NavigateAnswer<Symbol>) -> Markup {
-    let count = found.found.len() as u64;
+/// Renders a list of definitions. `shows_certainty` is false for a search, which matches only names.
+pub(super) fn definitions(found: &Definitions, shows_certainty: bool) -> Markup {
+    let groups = group_versions(&found.found);
+    let count = groups.len() as u64;
     html! {
         p class="sum" id="summary" {
             b { (number(count)) @if found.summary.more { "+" } }
             (plural(count, " definition", " definitions"))
         }
-        @if found.found.is_empty() {
+        @if let Some(library) = &found.external {
+            div class="box" { (external(library)) }
+        } @else if groups.is_empty() {
             div class="box" { p { "No definitions match this name." } }
             (suggestions::list_names(&suggestions::suggestions(&found.summary)))
         } @else {
-            ul class="box lines names" { @for symbol in &found.found { (definition(symbol)) } }
+            ul class="box lines names" {
+                @for versions in &groups { (definition(versions, shows_certainty)) }
+            }
         }
     }
 }
 
-fn definition(symbol: &Symbol) -> Markup {
+/// Explains that a symbol comes from a library that is not indexed.
+pub(super) fn external(library: &str) -> Markup {
+    html! { p { "Defined in " code { (Name(library)) } ", which is not indexed." } }
+}
+
+/// Renders the label for a certainty.
+pub(super) fn certainty_tag(certainty: Certainty) -> Markup {
+    let meaning = match certainty {
+        Certainty::Precise => "From a compiler's index",
+        Certainty::Resolved => "Resolved from scopes, types and imports",
+        Certainty::Name => "Only the name matches, so this may be a different symbol",
+    };
+    html! { span class={ "tag " (certainty.as_str()) } title=(meaning) { (certainty.label()) } }
+}
+
+/// Groups the versions of each definition that is the same on several branches.
+fn group_versions(found: &[Definition]) -> Vec<Vec<&Definition>> {
+    let mut groups: Vec<Vec<&Definition>> = Vec::new();
+    let (mut places, mut counts) = (HashMap::new(), HashMap::new());
+    for definition in found {
+        let Symbol { repo, path, name, kind, container, signature, blob, .. } = &definition.symbol;
+        let key = (repo, path, name, kind, container, signature);
+        // Equal lines in one version of a file are different definitions.
+        let nth = *counts.entry((key, blob)).and_modify(|nth| *nth += 1).or_insert(0);
+        let place = *places.entry((key, nth)).or_insert(groups.len());
+        groups.resize_with(groups.len().max(place + 1), Vec::new);
+        groups[place].push(definition);
+    }
+    // Results do not identify the default branch, so the usual names stand in for it.
+    let is_main = |branch: &String| matches!(branch.as_str(), "main" | "master");
+    for versions in &mut groups {
+        versions.sort_by_key(|version| !version.symbol.branches.iter().any(is_main));
+    }
+    groups
+}
+
+fn definition(versions: &[&Definition], shows_certainty: bool) -> Markup {
+    let [Definition { symbol, certainty }, others @ ..] = versions else {
+        return Markup::default();
+    };
     let Symbol { repo, path, branches, blob, name, kind, line, container, .. } = symbol;
-    let link = file_link(repo, path, branches, blob, name);
+    let link = |it: &Symbol| {
+        format!("{}#L{}", file_link(&it.repo, &it.path, &it.branches, &it.blob, name), it.line)
+    };
+    let (number, column) = (line.to_string(), symbol.column.to_string());
+    let position = [("blob", &**blob), ("line", &number), ("col", &column), ("symbol", name)];
+    let uses = file_address("/name", [repo, path, branches.first().map_or("", |it| it)], &position);
     html! {
         li {
             div {
-                a data-result href={ (link) "#L" (line) } { code { (Name(name)) } } " "
+                a data-result href=(link(symbol)) { code { (Name(name)) } } " "
                 span class="tag" { (Name(kind)) }
                 @if let Some(outer) = container { " " span class="dim" { "in " (Name(outer)) } }
                 @if let Some(branch) = branches.first() { " " span class="tag" { (Name(branch)) } }
+                @for Definition { symbol: other, .. } in others {
+                    @if let Some(branch) = other.branches.first() {
+                        " " a class="tag" href=(link(other)) { (Name(branch)) }
+                    }
+                }
+                @if shows_certainty { " " (certainty_tag(*certainty)) }
                 p class="note" { (Name(repo)) " · " (Name(path)) ":" (line) }
             }
             code { (Text(&symbol.signature)) }
-            a class="uses" href=(address("/name", &[("symbol", name)])) { "References" }
-        }
-    }
-}
-
-fn references(name: &str, found: &NavigateAnswer<FileReferences>) -> Markup {
-    let count = found.found.iter().map(|file| file.num_occurrences).sum();
-    html! {
-        p class="sum" {
-            b { (number(count)) @if found.summary.more { "+" } }
-            (plural(count, " reference", " references"))
-        }
-        @for file in &found.found { (file_references(name, file)) }
-    }
-}
-
-fn file_references(name: &str, file: &FileReferences) -> Markup {
-    let link = file_link(&file.repo, &file.path, &file.branches, &file.blob, name);
-    let first = file.occurrences.first().map_or(1, |it| it.line);
-    let lines = file.occurrences.chunk_by(|a, b| a.line == b.line);
-    html! {
-        article class="file" {
-            h2 {
-                span class="repo" { (Name(&file.repo)) } " "
-                a class="path" data-result href={ (link) "#L" (first) } { (Name(&file.path)) }
-                @if !file.by_syntax { span class="tag" { "text matches, including comments" } }
-                span class="right" { (number(file.num_occurrences)) }
-            }
-            div class="code" { @for line in lines { (occurrences(&link, line)) } }
-        }
-    }
-}
-
-/// Renders one line, with every occurrence highlighted.
-fn occurrences(link: &str, on_line: &[Occurrence]) -> Markup {
-    let Some(first) = on_line.first() else { return Markup::default() };
-    let byte = |column: u32| {
-        let chars = column.saturating_sub(1).saturating_sub(first.indent) as usize;
-        first.text.char_indices().nth(chars).map_or(first.text.len(), |(at, _)| at)
-    };
-    let ranges: Vec<_> =
-        on_line.iter().map(|one| (byte(one.column), byte(one.end_column))).collect();
-    let is_definition = on_line.iter().any(|one| one.is_definition);
-    html! {
-        div class="row" {
-            a tabindex="-1" href={ (link) "#L" (first.line) } { (first.line) }
-            code {
-                (marked(&first.text, &ranges))
-                @if is_definition { " " span class="tag" { "definition" } }
-            }
+            a class="uses" href=(uses) { "References" }
         }
     }
 }
 
 /// Returns the URL of a file page that highlights `name`.
-fn file_link(repo: &str, path: &str, branches: &[String], blob: &str, name: &str) -> String {
+pub(super) fn file_link(
+    repo: &str,
+    path: &str,
+    branches: &[String],
+    blob: &str,
+    name: &str,
+) -> String {
     let branch = branches.first().map_or("", String::as_str);
     let query = ax_query::Pattern::text(name).to_string();
     file_address("/file", [repo, path, branch], &[("blob", blob), ("q", &query)])

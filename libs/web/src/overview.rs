@@ -5,13 +5,15 @@ use crate::{
     Visit,
     code_host::Site,
     facets::{lang_filter, repo_filter},
+    history::commit_address,
     html::{Name, Text, address, file_address, quantity},
     markdown,
-    version::history,
 };
+use ax_api::history::CommitBody;
 use ax_model::RepoName;
-use ax_proto::search::{Commit, FoundPath, Group, HistoryPart, Repository, SearchOptions};
+use ax_proto::search::{FoundPath, Group, Repository, SearchOptions};
 use ax_query::{Atom, Matcher};
+use ax_query_node_http::history::RepoHistory;
 use ax_telemetry::blocking;
 use maud::{Markup, html};
 use std::time::Duration;
@@ -40,10 +42,13 @@ pub(super) async fn summary(visit: &Visit, repo: &Repository, branch: &str) -> M
     let short_id = format!("{head:.8}");
     html! {
         section class="box" id="overview" aria-label="Overview" {
-            @if let Some(Commit { subject, author, date, .. }) = &commit {
+            @if let Some(CommitBody { subject, author, date, .. }) = &commit {
                 p class="commit" {
                     b { (Name(subject)) } " "
-                    span { (Name(author)) ", " (Name(date)) " · " code { (Name(&short_id)) } }
+                    span {
+                        (Name(author)) ", " (Name(date)) " · "
+                        a href=(commit_address(&repo.name, head, "")) { code { (Name(&short_id)) } }
+                    }
                 }
             } @else if !head.is_empty() {
                 p class="commit" { span { "Commit " code { (Name(&short_id)) } } }
@@ -66,11 +71,13 @@ pub(super) async fn summary(visit: &Visit, repo: &Repository, branch: &str) -> M
     }
 }
 
-async fn last_commit(visit: &Visit, head: &str) -> Option<Commit> {
+async fn last_commit(visit: &Visit, head: &str) -> Option<CommitBody> {
     if head.is_empty() {
         return None;
     }
-    let log = history(visit, HistoryPart::Log, head, "");
+    let log = async {
+        RepoHistory::open(&visit.state, visit.params.text("repo")).await?.log(head, "", "", 1).await
+    };
     tokio::time::timeout(COMMIT_TIME, log).await.ok()?.ok()?.commits.into_iter().next()
 }
 

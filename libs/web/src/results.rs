@@ -10,6 +10,7 @@ use crate::{
     parsed_files::ParsedFiles,
     suggestions,
 };
+use ax_engine::FileSearch;
 use ax_proto::search::{FileMatch, Line, Summary};
 use ax_query_node_search::{
     excerpt,
@@ -43,6 +44,8 @@ pub(super) struct Results {
     pub(super) most: usize,
     pub(super) context: u32,
     pub(super) sources: ParsedFiles,
+    /// Whether the server can read history, which a trend needs.
+    pub(super) has_history: bool,
 }
 
 impl Results {
@@ -52,7 +55,7 @@ impl Results {
         html! {
             (layout::tabs(typed, Tab::Code))
             (suggestions::partial(summary))
-            @if !files.is_empty() || !groups.is_empty() { (export::links(typed)) }
+            @if !files.is_empty() || !groups.is_empty() { (export::links(typed, self.trend_link().as_deref())) }
             p class="sum" id="summary" { (self.facets.totals()) (format!(" · {elapsed_ms:.1} ms")) }
             (facets::chips(parsed, "/"))
             @if files.is_empty() && groups.is_empty() { (nothing(summary)) }
@@ -64,6 +67,14 @@ impl Results {
                 div class="found" { (self.facets.aside(typed, parsed)) (self.list()) }
             }
         }
+    }
+
+    /// Returns the address of the query's trend, if it can have one.
+    fn trend_link(&self) -> Option<String> {
+        let query = &self.parsed.query;
+        let rest = query.without_branch_filter();
+        let is_possible = FileSearch::unsupported_filter(rest.as_ref().unwrap_or(query)).is_none();
+        (self.has_history && is_possible).then(|| address("/trend", &[("q", &self.typed)]))
     }
 
     fn list(&self) -> Markup {
@@ -173,7 +184,7 @@ pub(super) fn result_url(found: &FileMatch, query: &str) -> String {
     file_address(
         "/file",
         [&found.repo, &found.path, branch],
-        &[("blob", &found.blob), ("q", query)],
+        &[("commit", &found.commit), ("blob", &found.blob), ("q", query)],
     )
 }
 
@@ -195,13 +206,14 @@ fn nothing(summary: &Summary) -> Markup {
 }
 
 fn tags(found: &FileMatch) -> Markup {
-    let FileMatch { language, branches, labels, num_matched_lines, .. } = found;
+    let FileMatch { language, branches, commit, labels, num_matched_lines, .. } = found;
     html! {
         @if !language.is_empty() { span class="tag" { (Text(language)) } }
         @if let Some(branch) = branches.first().filter(|branch| !branch.is_empty()) {
             @let others = branches.len() - 1;
             span class="tag" { (Name(branch)) @if others > 0 { " +" (others) } }
         }
+        @if !commit.is_empty() { span class="tag" { "commit " (Name(format!("{commit:.7}"))) } }
         @for label in labels.iter().take(LABELS_PER_FILE) {
             span class="tag" title=(Name(label)) { (Name(facets::label_words(label))) }
         }

@@ -65,7 +65,19 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let best = group_files(&files).into_iter().map(|group| group.file);
     let on_page: Vec<&FileMatch> = best.take(shown.end).skip(shown.start).collect();
     let sources = ParsedFiles::read(&visit, on_page).await;
-    let results = Results { parsed, typed, files, summary, facets, shown, most, context, sources };
+    let has_history = state.root.has_history();
+    let results = Results {
+        parsed,
+        typed,
+        files,
+        summary,
+        facets,
+        shown,
+        most,
+        context,
+        sources,
+        has_history,
+    };
     let body = blocking(move || results.body()).await?;
     Ok(visit.page(visit.query(), visit.query(), &body))
 }

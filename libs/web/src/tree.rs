@@ -3,7 +3,7 @@
 use crate::{
     Visit,
     facets::repo_filter,
-    html::{Name, file_address},
+    html::{Name, address, file_address},
     overview, suggestions,
     version::Version,
 };
@@ -58,6 +58,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
         futures::join!(summary, overview::readme(&visit, &name, branch, &listed.found));
     let body = html! {
         (crumbs(&repo, branch, &folder, "/tree"))
+        (history_links(&visit, &repo, branch, &folder))
         (suggestions::partial(&listed.summary))
         (summary)
         div class="box" id="folder" { (list(&[(folder.clone(), listed)], &repo.name, branch, "")) }
@@ -65,6 +66,18 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     };
     let query = format!("{} ", repo_filter(&repo.name));
     Ok(visit.page(&format!("{name}/{folder}"), &query, &body))
+}
+
+fn history_links(visit: &Visit, repo: &Repository, branch: &str, folder: &str) -> Markup {
+    let is_git = repo.branches.iter().any(|branch| !branch.commit.is_empty());
+    html! {
+        @if is_git && visit.state.root.has_history() {
+            div class="actions" id="history" {
+                a href=(file_address("/log", [&repo.name, folder, branch], &[])) { "History" }
+                a href=(address("/compare", &[("repo", &repo.name), ("rev", branch)])) { "Compare" }
+            }
+        }
+    }
 }
 
 /// Redirects to the directory `path`, if it exists. A link in Markdown does not say whether it

@@ -7,9 +7,9 @@
 //! | is unavailable | the indexed version, with a warning |
 
 use crate::{Visit, html::file_address};
-use ax_model::{Code, CodedError};
+use ax_model::CodedError;
 use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
-use ax_query_node_http::parse_repo_name;
+use ax_query_node_http::{history, parse_repo_name};
 use ax_query_node_search::root::FoundFile;
 use ax_syntax::notebook;
 
@@ -70,7 +70,8 @@ impl Version {
         if !is_pinned || is_same {
             return present.map(|_| now);
         }
-        let then = history(visit, HistoryPart::Text, commit, blob).await.and_then(require_text);
+        let then = read_from_git(visit, commit, blob).await;
+        let then = then.and_then(|response| history::earlier_file(path, response));
         match (then, present) {
             (Ok(then), present) => Ok(now.earlier(then, commit, present.is_ok())),
             (Err(why), Ok(_)) => Ok(Self { age: Age::Instead(why.message), ..now }),
@@ -78,23 +79,10 @@ impl Version {
         }
     }
 
-    fn earlier(self, then: HistoryResponse, commit: &str, is_there: bool) -> Self {
-        if then.blob == self.file.blob {
+    fn earlier(self, file: FoundFile, commit: &str, is_there: bool) -> Self {
+        if file.blob == self.file.blob {
             return self;
         }
-        let language = ax_syntax::detect(&self.path, &then.text[..then.text.len().min(4096)]);
-        let (language, encoding) = match then.notebook_language.as_str() {
-            "" => (language.map_or("", |it| it.name), ""),
-            kernel => (kernel, notebook::ENCODING),
-        };
-        let file = FoundFile {
-            language: language.to_owned(),
-            encoding: encoding.to_owned(),
-            num_bytes: then.text.len() as u64,
-            text: then.text,
-            blob: then.blob,
-            ..Default::default()
-        };
         Self {
             file,
             commit: commit.to_owned(),
@@ -119,27 +107,14 @@ impl Version {
     }
 }
 
-/// Rejects the bytes of an image, because only indexed images are shown.
-fn require_text(then: HistoryResponse) -> Result<HistoryResponse, CodedError> {
-    if std::str::from_utf8(&then.text).is_err() {
-        return Err(CodedError::new(Code::NoHistory, "that version of the file is not text"));
-    }
-    Ok(then)
-}
-
-/// Fetches an earlier version, the log or the blame of the file at `repo` and `path`.
-pub(super) async fn history(
+/// Fetches the text or the image of the file at `repo` and `path` from git.
+pub(super) async fn read_from_git(
     visit: &Visit,
-    part: HistoryPart,
     commit: &str,
     blob: &str,
 ) -> Result<HistoryResponse, CodedError> {
-    let off = || CodedError::new(Code::NoHistory, "history is not enabled on this server");
     let (repo, path) = (visit.params.text("repo").into(), visit.params.text("path").into());
-    if !visit.state.root.may_read(visit.params.text("repo")) {
-        return Err(CodedError::new(Code::NoHistory, "the repository is not registered"));
-    }
-    let request =
-        HistoryRequest { repo, path, commit: commit.into(), blob: blob.into(), part: part.into() };
-    visit.state.history.as_ref().ok_or_else(off)?.ask(request).await
+    let (commit, blob, part) = (commit.into(), blob.into(), HistoryPart::Text.into());
+    let request = HistoryRequest { repo, path, commit, blob, part, ..Default::default() };
+    visit.state.root.ask_history(request).await
 }

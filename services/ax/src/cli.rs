@@ -5,6 +5,7 @@ use ax_cli::{
     ServerArgs,
     cat::CatArgs,
     connections::ConnectionsArgs,
+    def::DefArgs,
     docs::DocsArgs,
     drain::DrainArgs,
     drill::DrillArgs,
@@ -13,6 +14,7 @@ use ax_cli::{
     generate::{CompletionsArgs, ManArgs},
     generation::GenerationArgs,
     grants::GrantsArgs,
+    history::{blame::BlameArgs, diff::DiffArgs, log::LogArgs, trend::TrendArgs},
     keys::KeysArgs,
     login::WhoamiArgs,
     people::PeopleArgs,
@@ -20,12 +22,14 @@ use ax_cli::{
     refs::RefsArgs,
     replay::ReplayArgs,
     repos::ReposArgs,
+    scip::ScipArgs,
     search::SearchArgs,
     sets::SetsArgs,
     shards::ShardsArgs,
     status::StatusArgs,
     symbols::SymbolsArgs,
 };
+use ax_lsp::LspArgs;
 use ax_plugin_cli::{PluginArgs, command::CommandArgs};
 use ax_server::{roles::RoleArgs, serve::ServeArgs};
 use ax_server_cli::{
@@ -64,17 +68,32 @@ pub enum Command {
     /// Find symbol definitions by name: `ax symbols lock`, `ax symbols '^main$'`,
     /// `ax symbols '/^spin_.*/'`. Exit status: 0 matches found, 1 no matches, 2 error.
     Symbols(SymbolsArgs),
-    /// List the references to a symbol: `ax refs parse_config`. Exit status: 0 references found, 1
-    /// no references, 2 error.
+    /// Find the definition of the symbol at a position: `ax def shop:src/cart.py:12:9`. Exit status:
+    /// 0 definitions found, 1 no definitions, 2 error.
+    Def(DefArgs),
+    /// List the references to a symbol: `ax refs shop:src/cart.py:12:9`, `ax refs parse_config`. Exit
+    /// status: 0 references found, 1 no references, 2 error.
     Refs(RefsArgs),
     /// Print an indexed file: `ax cat shop:src/config.py`. The text is UTF-8 with LF line endings,
     /// whatever the file's own encoding.
     Cat(CatArgs),
+    /// List the commits of a repository, a directory or a file: `ax log shop:src/config.py`. Exit
+    /// status: 0 commits found, 1 no commits, 2 error.
+    Log(LogArgs),
+    /// Show a commit, or compare two revisions: `ax diff shop@main...topic`.
+    Diff(DiffArgs),
+    /// Show the commit that last changed each line of a file: `ax blame shop:src/config.py`.
+    Blame(BlameArgs),
+    /// Chart a query's number of matches over time: `ax trend old_charge --since 2026-01-01`.
+    Trend(TrendArgs),
     /// Learn by doing: list the tutorials, or step through one with `ax tutorial run first-search`.
     Tutorial(TutorialArgs),
     /// Expose a server's tools to an agent, using MCP over standard input and output. See
     /// docs/guides/agents.md.
     Mcp(ServerArgs),
+    /// Navigate all repositories from an editor, using the Language Server Protocol over standard
+    /// input and output. See docs/guides/language-server.md.
+    Lsp(LspArgs),
     /// List, add, remove and inspect repositories.
     Repos(ReposArgs),
     /// Index entire organisations from code hosts. See docs/guides/connections.md.
@@ -127,6 +146,8 @@ pub enum Command {
     Keys(KeysArgs),
     /// List and manage named sets of repositories. See docs/guides/sets.md.
     Sets(SetsArgs),
+    /// Upload and manage SCIP indexes for precise navigation. See docs/guides/scip.md.
+    Scip(ScipArgs),
     /// Grant roles and repository access to users. See docs/guides/permissions.md.
     Grants(GrantsArgs),
     /// List users, show their permissions, and sign them out.

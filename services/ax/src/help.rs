@@ -6,11 +6,14 @@ use clap::Command;
 const GROUPS: [(&str, &[&str]); 6] = [
     (
         "For developers",
-        &["search", "symbols", "refs", "cat", "x", "mcp", "login", "logout", "whoami", "keys"],
+        &[
+            "search", "symbols", "def", "refs", "cat", "log", "diff", "blame", "trend", "x", "mcp",
+            "lsp", "login", "logout", "whoami", "keys",
+        ],
     ),
     (
         "For administrators",
-        &["repos", "sets", "connections", "grants", "people", "plugin", "purge"],
+        &["repos", "sets", "scip", "connections", "grants", "people", "plugin", "purge"],
     ),
     (
         "For operators, to run servers",

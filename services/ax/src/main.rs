@@ -22,10 +22,16 @@ fn main() -> ExitCode {
     match parsed().command {
         Command::Search(args) => ax_cli::run(ax_cli::search::run(args)),
         Command::Symbols(args) => ax_cli::run(ax_cli::symbols::run(args)),
+        Command::Def(args) => ax_cli::run_or_fail(ax_cli::def::run(args)),
         Command::Refs(args) => ax_cli::run_or_fail(ax_cli::refs::run(args)),
         Command::Cat(args) => ax_cli::run_or_fail(ax_cli::cat::run(args)),
+        Command::Log(args) => ax_cli::run_or_fail(ax_cli::history::log::run(args)),
+        Command::Diff(args) => ax_cli::run_or_fail(ax_cli::history::diff::run(args)),
+        Command::Blame(args) => ax_cli::run_or_fail(ax_cli::history::blame::run(args)),
+        Command::Trend(args) => ax_cli::run_or_fail(ax_cli::history::trend::run(args)),
         Command::Tutorial(args) => ax_cli::run(ax_tutorial::run(args)),
         Command::Mcp(args) => ax_cli::run(ax_server_cli::mcp::run(args)),
+        Command::Lsp(args) => ax_lsp::run(args),
         Command::Repos(args) => ax_cli::run(ax_cli::repos::run(args)),
         Command::Connections(args) => ax_cli::run_or_fail(ax_cli::connections::run(args)),
         Command::Status(args) => ax_cli::run(ax_cli::status::run(args)),
@@ -54,6 +60,7 @@ fn main() -> ExitCode {
         Command::Logout(args) => ax_cli::run_or_fail(ax_cli::login::logout(args)),
         Command::Whoami(args) => ax_cli::run_or_fail(ax_cli::login::whoami(args)),
         Command::Keys(args) => ax_cli::run_or_fail(ax_cli::keys::run(args)),
+        Command::Scip(args) => ax_cli::run_or_fail(ax_cli::scip::run(args)),
         Command::Sets(args) => ax_cli::run_or_fail(ax_cli::sets::run(args)),
         Command::Grants(args) => ax_cli::run_or_fail(ax_cli::grants::run(args)),
         Command::People(args) => ax_cli::run_or_fail(ax_cli::people::run(args)),
@@ -76,8 +83,12 @@ fn parsed() -> Cli {
     if arguments.get(1).is_none_or(|first| first.to_string_lossy().starts_with('-')) {
         help::grouped(Cli::command()).get_matches_from(&arguments);
     }
+    let reads_history = arguments
+        .get(1)
+        .is_some_and(|name| matches!(name.to_str(), Some("log" | "diff" | "blame")));
     Cli::try_parse_from(arguments).unwrap_or_else(|mut error| {
-        let flag = error.get(ContextKind::InvalidArg).map(ToString::to_string);
+        let flag =
+            error.get(ContextKind::InvalidArg).filter(|_| !reads_history).map(ToString::to_string);
         if let Some(advice) = flag.as_deref().and_then(ax_cli::query_args::advice_for_refused) {
             let advice = vec![StyledStr::from(advice)];
             error.insert(ContextKind::Suggested, ContextValue::StyledStrs(advice));

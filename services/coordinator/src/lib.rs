@@ -16,6 +16,7 @@ mod generations;
 mod jobs;
 mod reconcile;
 mod schedule;
+mod scip;
 mod service;
 
 pub use blobs::OpenLog;

@@ -143,6 +143,7 @@ impl Coordinator {
             () = Box::pin(jobs.run()) => Ok(()),
             () = schedule::run(&jobs, self.config.collect_every) => Ok(()),
             () = self.sweep_blobs() => Ok(()),
+            () = Box::pin(crate::scip::run(&jobs.records, &self.store, &self.config)) => Ok(()),
             () = reconcile::run(&self.cluster, &self.store, generations(), self.config.retention) => Ok(()),
         };
         // These gauges are meaningful only on the leader.

@@ -43,7 +43,7 @@ fn nearest<'a>(
     tree: ObjectId,
     complete: &'a RepositoryState,
 ) -> Result<Option<&'a str>, WalkError> {
-    let mut best = (distance(trees, limits, tree, None, u64::MAX)?, None);
+    let mut best = (u64::MAX, None);
     for branch in complete.branches.iter().filter(|branch| !branch.name.is_empty()) {
         match distance(trees, limits, tree, Some(branch.tree), best.0) {
             Ok(paths) if paths < best.0 => best = (paths, Some(branch.name.as_str())),
@@ -51,7 +51,9 @@ fn nearest<'a>(
             Err(error) => return Err(error),
         }
     }
-    Ok(best.1)
+    // Compare with the empty tree last, so that a similar branch does not cost a walk of all paths.
+    let (paths, Some(name)) = best else { return Ok(None) };
+    Ok((paths < distance(trees, limits, tree, None, paths + 1)?).then_some(name))
 }
 
 /// Counts the paths that differ, stopping at `enough`.

@@ -72,6 +72,7 @@ impl IngestConfig {
             fetch_timeout: self.fetch_timeout,
             access: self.access.clone(),
             paths: Default::default(),
+            has_tags: false,
         }
     }
 }

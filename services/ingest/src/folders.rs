@@ -9,6 +9,8 @@ use std::{
 
 /// Deletes a directory if it exists, and logs any failure.
 pub(crate) async fn delete_folder(folder: &Path) -> Result<(), IngestError> {
+    // If the process dies midway, the rest of a mirror must not be mistaken for a repository.
+    _ = tokio::fs::remove_file(folder.join("HEAD")).await;
     match tokio::fs::remove_dir_all(folder).await {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             tracing::warn!(folder = %folder.display(), %error, "cannot delete directory");

@@ -2,7 +2,8 @@
 
 use ax_cluster::Cluster;
 use ax_query_node_auth::AdminToken;
-use ax_query_node_http::{RenderMetrics, admin::Admin, history::History};
+use ax_query_node_http::{RenderMetrics, admin::Admin};
+use ax_query_node_search::root::History;
 use ax_store::Store;
 use ax_tls::{PeerCertificates, ServerCertificates};
 use axum::Router;

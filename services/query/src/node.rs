@@ -21,6 +21,7 @@ use ax_query_node_search::{
     query_log::QueryLog,
     ranking::{Ranking, RankingFile},
     root::{Root, Visibility},
+    scip::ScipIndex,
     segment_cache::{CacheError, SegmentCache},
     shards::Shards,
 };
@@ -145,6 +146,8 @@ impl QueryNode {
             .map_err(StartError::Setting)?;
         background.spawn(gate.clone().follow_accounts());
         let storage = StorageMeter::new(config.data_directory.clone(), deps.store.clone());
+        let scip = Arc::new(ScipIndex::new(&deps.store));
+        background.spawn(scip.clone().follow(config.poll));
         let (servings, following) = OpenGenerations::open(Shared {
             config: config.clone(),
             deps,
@@ -154,6 +157,7 @@ impl QueryNode {
             gate: gate.clone(),
             cache,
             storage: Arc::new(storage),
+            scip,
             admission,
             ranking,
             query_log,

@@ -16,6 +16,7 @@ use ax_query_node_search::{
     ranking::Ranking,
     result_cache::{self, ResultCache},
     root::{Root, RootParts},
+    scip::ScipIndex,
     scrub,
     segment_cache::SegmentCache,
     shards::{RefreshRules, ShardRefresher, Shards},
@@ -36,6 +37,7 @@ pub(crate) struct Shared {
     pub gate: Arc<Gate>,
     pub cache: Arc<SegmentCache>,
     pub storage: Arc<StorageMeter>,
+    pub scip: Arc<ScipIndex>,
     pub admission: Admission,
     pub ranking: Ranking,
     pub query_log: QueryLog,
@@ -97,6 +99,7 @@ impl Shared {
             query_log: self.query_log.clone(),
             cluster: cluster.clone(),
             plugins: config.plugins.clone(),
+            history: deps.history.clone(),
         });
         let readiness =
             Arc::new(Readiness::new(shards.clone(), peers.clone(), self.leaving.clone()));
@@ -126,8 +129,8 @@ impl Shared {
             status: Arc::new(status),
             storage: self.storage.clone(),
             store: Arc::new((deps.store.clone(), deps.store.snapshots())),
+            scip: self.scip.clone(),
             admin: deps.admin.clone(),
-            history: deps.history.clone(),
             gate: self.gate.clone(),
             render_metrics: deps.render_metrics.clone(),
             error_page: ax_query_node_web::error_page,

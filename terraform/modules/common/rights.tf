@@ -5,17 +5,17 @@ locals {
   # Folders by their patterns. Those of a shard are below its generation and its number.
   folders = merge(
     { for folder in ["archive", "boundary", "manifests", "quarantine", "repairs", "segments"] : folder => "g*/s*/${folder}/" },
-    { for folder in ["blobs", "copies", "eras", "plugins", "probe", "records", "snapshots"] : folder => "${folder}/" },
+    { for folder in ["blobs", "copies", "eras", "plugins", "probe", "records", "scip", "snapshots"] : folder => "${folder}/" },
   )
 
   # `create` is to write names that are not there, `replace` to write over others.
   rights = {
     query = {
-      # Plugins are published and installed through the API. Indexers verify the copies in `repairs` before they use them.
-      create  = ["plugins", "repairs"]
+      # Plugins and SCIP indexes arrive through the API. Indexers verify the copies in `repairs` before they use them.
+      create  = ["plugins", "repairs", "scip"]
       replace = []
       # A change that was set aside goes from the list once it is replayed.
-      delete = ["quarantine"]
+      delete = ["quarantine", "scip"]
     }
     ingest = {
       create = ["blobs", "copies", "probe", "records"]
@@ -29,10 +29,10 @@ locals {
       delete  = ["manifests", "probe", "repairs", "segments"]
     }
     coordinator = {
-      # Manifests and segments for a restore.
-      create  = ["archive", "boundary", "eras", "manifests", "probe", "records", "segments", "snapshots"]
+      # Manifests, segments and SCIP uploads for a restore.
+      create  = ["archive", "boundary", "eras", "manifests", "probe", "records", "scip", "segments", "snapshots"]
       replace = []
-      delete  = ["archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "quarantine", "records", "repairs", "segments", "snapshots"]
+      delete  = ["archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "quarantine", "records", "repairs", "scip", "segments", "snapshots"]
     }
   }
 }

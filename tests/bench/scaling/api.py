@@ -22,7 +22,9 @@ class Api:
 
     def request(self, path: str, body: object = None) -> bytes:
         method, content = ("GET", None) if body is None else ("POST", json.dumps(body).encode())
-        headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
+        headers = {"Content-Type": "application/json"}
+        if self.token:
+            headers["Authorization"] = f"Bearer {self.token}"
         started = time.perf_counter()
         try:
             self.connection.request(method, path, content, headers)

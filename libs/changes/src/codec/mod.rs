@@ -51,7 +51,7 @@ pub fn is_import(record: &Record) -> bool {
 pub fn takeover(record: &Record) -> Option<(&[u8], u64)> {
     let (_, number) = record.headers.iter().find(|(name, _)| name == TAKEOVER)?;
     let number = std::str::from_utf8(number).ok()?.parse().ok()?;
-    Some((record.key.split(|byte| *byte == 0).next()?, number))
+    Some((repository_name(&record.key), number))
 }
 
 /// An error decoding a record. Retrying cannot help, so the record should be quarantined.
@@ -128,6 +128,16 @@ fn record_key(change: &Change) -> Bytes {
         key.push(0);
     }
     key.into()
+}
+
+/// Checks whether a record key is that of a repository deletion.
+pub(crate) fn is_repository_deletion(record_key: &[u8]) -> bool {
+    record_key.ends_with(&[0, 0])
+}
+
+/// Returns the repository name in a record key.
+pub(crate) fn repository_name(record_key: &[u8]) -> &[u8] {
+    record_key.split(|byte| *byte == 0).next().unwrap_or_default()
 }
 
 /// Extracts the document key from a record key. Paths cannot contain NUL, so two trailing NULs mark

@@ -1,4 +1,5 @@
-//! Log compaction: removes records superseded by later records with the same key.
+//! Log compaction: removes records superseded by a later record with the same key, or by a later
+//! deletion of their repository.
 //!
 //! Each pass has two phases. The first scans the record heads that no earlier pass has seen, and
 //! collects the last offset of each key. It stops at a memory limit, at offset `reached`. The
@@ -11,10 +12,11 @@
 use super::Shared;
 use super::format::{self, CompactionProgress, Head};
 use super::reader::damaged;
-use crate::LogError;
+use crate::{LogError, codec};
 use bytes::Bytes;
 use redb::ReadTransaction;
 use std::collections::HashMap;
+use std::ops::Range;
 use std::sync::{PoisonError, atomic::Ordering};
 
 /// Maximum key bytes collected in one pass. With map overhead, this is at most about 100 MiB.
@@ -27,7 +29,7 @@ const STEP_HEADS: usize = 8192;
 /// Statistics of a compaction run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Compacted {
-    /// Number of records dropped because a later record has the same key.
+    /// Number of records dropped because a later record supersedes them.
     pub num_replaced: u64,
     /// Number of tombstones dropped because their retention period had expired.
     pub num_tombstones: u64,
@@ -59,6 +61,22 @@ pub(super) fn compact(
     }
 }
 
+/// Checks whether a record among `offsets` deletes a repository.
+pub(super) fn has_repository_deletion(
+    txn: &ReadTransaction,
+    partition: u32,
+    offsets: Range<u64>,
+) -> Result<bool, redb::Error> {
+    let heads = txn.open_table(format::HEADS)?;
+    for entry in heads.range((partition, offsets.start)..(partition, offsets.end))? {
+        let head = Head::from_bytes(entry?.1.value());
+        if head.is_some_and(|head| codec::is_repository_deletion(&head.key)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 struct Pass<'a> {
     shared: &'a Shared,
     partition: u32,
@@ -70,7 +88,17 @@ struct Pass<'a> {
 /// The last offset of each key among the newly scanned heads.
 struct LastRecords {
     last: HashMap<Bytes, u64>,
+    /// The offset of the last deletion of each repository, by name.
+    deletions: HashMap<Bytes, u64>,
     reached: u64,
+}
+
+impl LastRecords {
+    fn supersede(&self, key: &[u8], offset: u64) -> bool {
+        let deletion = || self.deletions.get(codec::repository_name(key));
+        self.last.get(key).is_some_and(|last| *last > offset)
+            || deletion().is_some_and(|deletion| *deletion > offset)
+    }
 }
 
 /// Records to drop.
@@ -118,7 +146,7 @@ impl Pass<'_> {
                 break;
             }
             let Some(head) = Head::from_bytes(head.value()) else { return Ok(None) };
-            if noted.last.get(&head.key).is_some_and(|last| *last > offset) {
+            if noted.supersede(&head.key, offset) {
                 step.replaced.push(offset);
             } else if head.is_tombstone() && head.timestamp_ms <= self.expired_before_ms {
                 step.tombstones.push(offset);
@@ -173,7 +201,7 @@ fn note(
     upto: u64,
 ) -> Result<Option<LastRecords>, redb::Error> {
     let heads = txn.open_table(format::HEADS)?;
-    let mut noted = LastRecords { last: HashMap::new(), reached: upto };
+    let mut noted = LastRecords { last: HashMap::new(), deletions: HashMap::new(), reached: upto };
     let mut num_bytes = 0;
     for entry in heads.range((partition, from)..(partition, upto))? {
         let (place, head) = entry?;
@@ -184,6 +212,9 @@ fn note(
         }
         let Some(head) = Head::from_bytes(head.value()) else { return Ok(None) };
         num_bytes += head.key.len() + KEY_OVERHEAD_BYTES;
+        if codec::is_repository_deletion(&head.key) {
+            noted.deletions.insert(head.key.slice_ref(codec::repository_name(&head.key)), offset);
+        }
         noted.last.insert(head.key, offset);
     }
     Ok(Some(noted))

@@ -148,6 +148,23 @@ impl EmbeddedLog {
         Ok(Offset(try_blocking(read).await?.cleaned))
     }
 
+    /// Checks whether a repository was deleted between the last compaction and `upto`. A deletion
+    /// is one record, but may supersede most of the partition.
+    pub async fn has_uncompacted_deletion(
+        &self,
+        partition: ShardId,
+        upto: Offset,
+    ) -> Result<bool, LogError> {
+        let from = self.compacted_to(partition).await?.min(upto);
+        let shared = self.shared.clone();
+        try_blocking(move || {
+            shared
+                .disk
+                .read(|txn| compaction::has_repository_deletion(txn, partition.0, from.0..upto.0))
+        })
+        .await
+    }
+
     /// Returns free space to the file system by copying the log to a new file, if compaction has
     /// freed a large part of the file and the disk has room. Returns whether it did. Appends wait
     /// for the copy.

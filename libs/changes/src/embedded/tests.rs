@@ -102,6 +102,21 @@ async fn compaction_keeps_the_last_record_of_each_key() {
 }
 
 #[tokio::test]
+async fn repository_deletion_supersedes_the_earlier_records_of_that_repository() {
+    let folder = tempfile::tempdir().unwrap();
+    let log = open(&folder, Duration::MAX).await;
+    let keys = ["r\0", "r\0old", "r2\0kept", "r\0\0", "r\0new", "r2\0\0"];
+    log.append(keys.map(|key| put(key, "value")).into()).await.unwrap();
+    assert!(!log.has_uncompacted_deletion(P, Offset(3)).await.unwrap());
+    assert!(log.has_uncompacted_deletion(P, Offset(5)).await.unwrap());
+    log.compact(P, Offset(5)).await.unwrap();
+    assert_eq!(offsets(&read_all(&log, 0).await), [2, 3, 4, 5]);
+    assert!(!log.has_uncompacted_deletion(P, Offset(5)).await.unwrap());
+    log.compact(P, Offset(6)).await.unwrap();
+    assert_eq!(offsets(&read_all(&log, 0).await), [3, 4, 5]);
+}
+
+#[tokio::test]
 async fn compaction_leaves_alone_what_is_not_safe_yet() {
     let folder = tempfile::tempdir().unwrap();
     let log = open(&folder, Duration::ZERO).await;

@@ -1,13 +1,15 @@
-//! Finds the indexed repository that is checked out in the current directory, for `--local`.
+//! Finds the indexed repository that is checked out in a directory, for `--local` and `ax lsp`.
 
 mod sources;
+
+pub use sources::candidates;
 
 use ax_api::{endpoints::GET_REPOSITORY, repos::KnownRepository};
 use ax_client::{ApiError, Client};
 use ax_query::{Atom, Limits, Matcher};
 use ax_terminal::out::visible;
-use sources::{Candidate, candidates, git};
-use std::path::{Path, PathBuf};
+use sources::{Candidate, git};
+use std::path::{Component, Path, PathBuf};
 
 /// A working copy of an indexed repository.
 #[derive(Debug, Clone)]
@@ -17,7 +19,7 @@ pub struct Checkout {
     /// The directory that the repository's paths are relative to.
     pub root: PathBuf,
     /// The indexed branch to search. It is empty for a plain folder.
-    branch: String,
+    pub branch: String,
     /// The current directory, which is `root` or a directory below it.
     directory: PathBuf,
 }
@@ -28,21 +30,29 @@ impl Checkout {
         let directory = std::env::current_dir().map_err(|error| {
             ApiError::Aborted(format!("cannot read the current directory: {error}"))
         })?;
-        let Some((repo, root)) = find_repository(api, &candidates(&directory)).await? else {
+        let Some(checkout) = Self::containing(api, &directory).await? else {
             return Err(ApiError::Aborted(format!(
                 "{} is not in a checkout of a repository that you can search on this server\n\
                  Compare `git remote -v` with `ax repos`, or search without --local.",
                 visible(&directory.to_string_lossy())
             )));
         };
-        let head = git(&root, &["symbolic-ref", "--quiet", "--short", "HEAD"]).unwrap_or_default();
-        let branch = choose_branch(&repo, &head);
-        if !branch.is_empty() && branch != head {
+        let (branch, head) = (&checkout.branch, current_branch(&checkout.root));
+        if !branch.is_empty() && *branch != head {
             let current = if head.is_empty() { "the detached HEAD" } else { head.as_str() };
             let note = format!("{current} is not indexed; searching branch {branch}");
             eprintln!("ax: {}", visible(&note));
         }
-        Ok(Self { repo: repo.name, root, branch, directory })
+        Ok(checkout)
+    }
+
+    /// Finds the checkout that contains a directory, whose path must have no symbolic links.
+    pub async fn containing(api: &Client, directory: &Path) -> Result<Option<Self>, ApiError> {
+        let found = find_repository(api, &candidates(directory)).await?;
+        Ok(found.map(|(repo, root)| {
+            let branch = choose_branch(&repo, &current_branch(&root));
+            Self { repo: repo.name, root, branch, directory: directory.to_owned() }
+        }))
     }
 
     /// Restricts a query to this repository and, unless it has a `branch:` filter, to this branch.
@@ -72,6 +82,20 @@ impl Checkout {
         repo == self.repo && (self.branch.is_empty() || branches.contains(&self.branch))
     }
 
+    /// Converts a path that is absolute, or relative to the current directory, to a path in the
+    /// repository. Returns `None` if it is outside the checkout.
+    pub fn repository_path(&self, path: &str) -> Option<String> {
+        let mut whole = PathBuf::new();
+        for part in self.directory.join(path).components() {
+            if part == Component::ParentDir {
+                whole.pop();
+            } else {
+                whole.push(part);
+            }
+        }
+        Some(whole.strip_prefix(&self.root).ok()?.to_str()?.to_owned())
+    }
+
     /// Converts a path in the repository to a path relative to the current directory.
     pub fn relative_path(&self, path: &str) -> String {
         let mut directory = self.directory.strip_prefix(&self.root).unwrap_or(Path::new(""));
@@ -88,7 +112,7 @@ impl Checkout {
 }
 
 /// Returns the repository of the best candidate, and the directory where it is checked out.
-async fn find_repository(
+pub async fn find_repository(
     api: &Client,
     candidates: &[Candidate],
 ) -> Result<Option<(KnownRepository, PathBuf)>, ApiError> {
@@ -108,6 +132,11 @@ async fn find_repository(
         let repo = repos.iter().find(|repo| candidate.matches(repo))?;
         Some((repo.body.clone(), candidate.root.clone()))
     }))
+}
+
+/// Returns the branch that is checked out, or an empty string if there is none.
+fn current_branch(root: &Path) -> String {
+    git(root, &["symbolic-ref", "--quiet", "--short", "HEAD"]).unwrap_or_default()
 }
 
 /// Returns the current branch if it is indexed, else the default branch, else any indexed branch.

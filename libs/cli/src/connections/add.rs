@@ -56,7 +56,8 @@ pub struct AddArgs {
     urls: Vec<String>,
     #[command(flatten)]
     exclude: ExcludeArgs,
-    /// Branches to index. Defaults to all branches, up to `ingest.max_branches`.
+    /// Branches to index. Defaults to all branches, up to `ingest.max_branches`. A glob that starts
+    /// with `refs/tags/` adds tags.
     #[arg(long = "branch", value_name = "GLOB")]
     branches: Vec<String>,
     /// Index only the files that match a glob in `.gitignore` syntax.

@@ -83,7 +83,10 @@ impl Formatter {
         };
         let name = self.name(file);
         if self.headings {
-            let note = branches::describe(&file.branches);
+            let note = match file.commit.as_str() {
+                "" => branches::describe(&file.branches),
+                commit => format!("commit {commit:.12}"),
+            };
             let note = if note.is_empty() || self.is_checked_out(file) {
                 String::new()
             } else {
@@ -147,7 +150,8 @@ impl Formatter {
     }
 
     fn name(&self, file: &FileBody) -> String {
-        let branch = if self.args.show_branch { file.branch.as_str() } else { "" };
+        let revision = if file.commit.is_empty() { &file.branch } else { &file.commit };
+        let branch = if self.args.show_branch { revision.as_str() } else { "" };
         let name = match self.checkout_with(file) {
             Some(checkout) => checkout.relative_path(&file.path),
             None => branches::file_name(&file.repo, branch, &file.path),

@@ -56,7 +56,11 @@ impl LinkFormat {
                 let server = ax_model::without_secrets(server.trim_end_matches('/'));
                 let [repo, path, branch] =
                     [&file.repo, &file.path, &file.branch].map(|text| encode(text.as_bytes()));
-                Some(format!("{server}/file?repo={repo}&path={path}&branch={branch}#L{line}"))
+                let version = match file.commit.as_str() {
+                    "" => format!("branch={branch}"),
+                    commit => format!("commit={}", encode(commit.as_bytes())),
+                };
+                Some(format!("{server}/file?repo={repo}&path={path}&{version}#L{line}"))
             }
         }
     }

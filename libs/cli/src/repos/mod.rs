@@ -18,6 +18,7 @@ use ax_api::{
     repos::RegisterBody,
 };
 use ax_client::{ApiError, Client};
+use ax_ingest_git::source::tags::PREFIX;
 use ax_terminal::out::{fail, line};
 use clap::{Args, Subcommand, builder::BoolishValueParser};
 use std::{path::PathBuf, process::ExitCode};
@@ -55,6 +56,10 @@ pub enum ReposAction {
         /// Branches to index, as globs. Defaults to all branches, up to `ingest.max_branches`.
         #[arg(long = "branch", value_name = "GLOB")]
         branches: Vec<String>,
+        /// Tags to index in addition to the branches, as globs. The newest ones are indexed, up to
+        /// `ingest.max_branches`.
+        #[arg(long = "tag", value_name = "GLOB")]
+        tags: Vec<String>,
         /// Rules that select the files.
         #[command(flatten)]
         paths: PathArgs,
@@ -149,6 +154,7 @@ pub async fn run(args: ReposArgs) -> ExitCode {
                 name,
                 discover,
                 branches,
+                tags,
                 paths,
                 facts,
                 allow_removals,
@@ -158,7 +164,7 @@ pub async fn run(args: ReposArgs) -> ExitCode {
                 let body = RegisterBody {
                     source: source::to_register(&api, source, name.as_deref()).await,
                     name: name.clone(),
-                    branches: branches.clone(),
+                    branches: with_tags(branches, tags),
                     declared: false,
                     allow_removals: *allow_removals,
                     include_paths: given_globs(&paths.include_paths),
@@ -231,4 +237,12 @@ async fn add(api: &Client, body: &RegisterBody, wait: bool, as_json: bool) -> Re
 /// Returns the non-empty values of a repeated flag, or `None` if the flag was not given.
 fn given_globs(values: &[String]) -> Option<Vec<String>> {
     (!values.is_empty()).then(|| values.iter().filter(|glob| !glob.is_empty()).cloned().collect())
+}
+
+/// Combines `--branch` and `--tag` into the patterns of a registration. All branches are selected
+/// explicitly, because an older ingest reads a tag pattern as a branch pattern that matches nothing.
+fn with_tags(branches: &[String], tags: &[String]) -> Vec<String> {
+    let all = (branches.is_empty() && !tags.is_empty()).then(|| "*".to_owned());
+    let tags = tags.iter().map(|glob| format!("{PREFIX}{}", glob.trim_start_matches(PREFIX)));
+    branches.iter().cloned().chain(all).chain(tags).collect()
 }

@@ -12,7 +12,7 @@ use ax_api::{
     storage::StorageBody,
 };
 use ax_client::{Client, Reply};
-use ax_common::{format_age, format_bytes, time};
+use ax_common::{format_age, format_bytes, plural, time};
 use ax_terminal::{
     out::{fail, line, visible},
     style::{Styles, paint},
@@ -87,8 +87,8 @@ fn print_all(status: &StatusBody) {
     for trouble in troubles(status) {
         line(paint(styles.warn, &visible(&trouble)));
     }
-    if let Some(usage) = usage(status) {
-        line(usage);
+    for note in [usage(status), symbol_update(status)].into_iter().flatten() {
+        line(note);
         line("");
     }
     section("members", &members(status));
@@ -108,6 +108,16 @@ fn usage(status: &StatusBody) -> Option<String> {
     let of =
         usage.quota_bytes.map_or_else(String::new, |quota| format!(" of {}", format_bytes(quota)));
     Some(format!("etcd database size: {}{of} ({} in use)", format_bytes(bytes), format_bytes(used)))
+}
+
+/// Formats the progress of extracting symbols with new rules, if any shard has not finished.
+fn symbol_update(status: &StatusBody) -> Option<String> {
+    let left =
+        status.shards.iter().filter_map(|shard| Some(shard.published.as_ref()?.outdated_bytes));
+    let left: Vec<u64> = left.filter(|num_bytes| *num_bytes > 0).collect();
+    let (text, shards) = (format_bytes(left.iter().sum()), plural(left.len() as u64, "shard"));
+    (!left.is_empty())
+        .then(|| format!("updating symbols in the background: {text} of text left in {shards}"))
 }
 
 /// Prints a table, unless it has only a header.
@@ -211,7 +221,7 @@ fn or_dash(value: Option<impl ToString>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{usage, with_storage};
+    use super::{symbol_update, usage, with_storage};
     use serde_json::{Value, json};
 
     fn troubles(status: &Value) -> Vec<String> {
@@ -303,5 +313,17 @@ mod tests {
             usage(&status(json!({"bytes": 4 << 20, "used_bytes": 1 << 20, "quota_bytes": null})));
         assert_eq!(told.unwrap(), "etcd database size: 4.2 MB (1.0 MB in use)");
         assert_eq!(usage(&status(Value::Null)), None);
+    }
+
+    #[test]
+    fn symbol_update_is_shown_as_progress_and_not_as_a_problem() {
+        let status = |left: [u64; 3]| {
+            let shards = left.map(|left| json!({"published": {"outdated_bytes": left}}));
+            json!({"node": {"ready": true}, "shards": shards})
+        };
+        let shown = |left| symbol_update(&serde_json::from_value(status(left)).unwrap());
+        assert!(shown([100, 0, 200]).unwrap().ends_with("300 B of text left in 2 shards"));
+        assert_eq!(shown([0, 0, 0]), None);
+        assert!(troubles(&status([100, 0, 200])).is_empty());
     }
 }

@@ -87,6 +87,8 @@ fn wrongly_typed_or_out_of_range_value_is_rejected() {
         ("[store]\norphan_grace_seconds = 1\n", &[]),
         ("[store]\ncompression = \"lz4\"\n", &[]),
         ("[store]\ncompression_level = 20\n", &[]),
+        ("[ingest]\nhistory_listen = \":7082\"\n", &[]),
+        ("[query]\nhistory_urls = [\"mtls://ingest\"]\n", &[]),
     ] {
         assert_eq!(load_text(text, variables).unwrap_err().code, Code::ConfigBadValue, "{text}");
     }

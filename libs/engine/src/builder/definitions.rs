@@ -37,7 +37,7 @@ pub(crate) struct SourceText<'a> {
 impl SourceText<'_> {
     /// Estimates the time needed to parse the text on one core.
     pub(crate) fn parsing_time(&self) -> Duration {
-        self.language.parsing_time(self.text.len())
+        self.language.outline_time(self.text.len())
     }
 
     /// Checks whether two texts have the same definitions. Also compares the bytes, which is nearly

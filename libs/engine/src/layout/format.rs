@@ -142,8 +142,10 @@ pub(crate) fn manifest_entry(footer: &SegmentFooter) -> SegmentEntry {
         unparsed_bytes: footer.unparsed_bytes,
         range: OffsetRange { from: Offset(footer.range_from), to: Offset(footer.range_to) },
         expunged_to: Offset(footer.range_to),
+        removed_to: Offset(0),
         analysed: 0,
         is_provisional: false,
+        rules: footer.rules,
     }
 }
 

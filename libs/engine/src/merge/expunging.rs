@@ -11,25 +11,35 @@
 //! of an append-only shard. Counting dead documents in each manifest would force the indexer to
 //! open every segment.
 //!
-//! Deleting a repository is one change, however many files it had. Those files are only found once
-//! other changes trigger a check.
+//! Removing a repository is the exception: one change can kill any number of documents. Each
+//! removal therefore makes the older segments due, until a check has passed its position.
 
 use crate::MergePolicy;
 use ax_model::{Offset, SegmentEntry};
 
 /// Returns the indexes of the `entries` (oldest first) to check now: the oldest that is due, and
 /// all newer ones, which must be opened with it anyway. Segments no larger than `floor_bytes` are
-/// excluded, because they will soon be merged.
-pub fn plan_expunging(entries: &[SegmentEntry], policy: &MergePolicy) -> Vec<usize> {
+/// excluded, because they will soon be merged. Repository removals after the position `removals_to`
+/// are ignored, so that the caller can collect many removals for one check.
+pub fn plan_expunging(
+    entries: &[SegmentEntry],
+    policy: &MergePolicy,
+    removals_to: Offset,
+) -> Vec<usize> {
     let all: u64 = entries.iter().map(|entry| entry.num_docs).sum();
     let is_large = |i: &usize| {
         let entry = &entries[*i];
         entry.num_docs > 0 && entry.num_bytes > policy.floor_bytes
     };
     let is_due = |i: &usize| {
-        let changes = changes_since(entries[*i].expunged_to, &entries[i + 1..]);
+        let (checked_to, newer) = (entries[*i].expunged_to, &entries[i + 1..]);
+        let has_unchecked_removal = |entry: &SegmentEntry| {
+            entry.removed_to <= removals_to && entry.removed_to.min(entry.range.to) > checked_to
+        };
+        let changes = changes_since(checked_to, newer);
         let enough = u128::from(all) * u128::from(policy.expunge_percent);
         changes > 0 && u128::from(changes) * 100 >= enough
+            || newer.iter().any(has_unchecked_removal)
     };
     let oldest = (0..entries.len()).filter(is_large).find(is_due);
     oldest.map_or_else(Vec::new, |oldest| (oldest..entries.len()).filter(is_large).collect())
@@ -70,7 +80,7 @@ mod tests {
     }
 
     fn check(entries: &[SegmentEntry], due: &[usize]) {
-        assert_eq!(plan_expunging(entries, &POLICY), due, "{entries:?}");
+        assert_eq!(plan_expunging(entries, &POLICY, Offset(u64::MAX)), due, "{entries:?}");
     }
 
     #[test]
@@ -107,6 +117,19 @@ mod tests {
         }
         check(&[], &[]);
         let never = MergePolicy { expunge_percent: u64::MAX, ..POLICY };
-        assert!(plan_expunging(&[entry(900, (0, 300), 300), newer], &never).is_empty());
+        assert!(plan_expunging(&[entry(900, (0, 300), 300), newer], &never, Offset(0)).is_empty());
+    }
+
+    #[test]
+    fn repository_removal_makes_older_segments_due_once() {
+        let removal = SegmentEntry { removed_to: Offset(301), ..entry(5, (300, 301), 301) };
+        let unchecked = [entry(900, (0, 200), 300), entry(900, (200, 300), 300), removal.clone()];
+        check(&unchecked, &[0, 1]);
+        assert!(plan_expunging(&unchecked, &POLICY, Offset(300)).is_empty(), "it is postponed");
+        check(&[entry(900, (0, 300), 301), removal.clone()], &[]);
+        check(&[removal, entry(900, (301, 600), 600)], &[]);
+        let merged = SegmentEntry { removed_to: Offset(301), ..entry(5, (300, 310), 310) };
+        check(&[entry(900, (0, 300), 301), merged.clone()], &[]);
+        check(&[entry(900, (0, 300), 300), merged], &[0]);
     }
 }

@@ -30,7 +30,8 @@ use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 /// tokenizer, within the bounded memory of a [`SegmentBuilder`].
 ///
 /// If `options.symbols` is set, deferred texts are parsed in the background, so merging a single
-/// segment completes it. Otherwise, their documents stay flagged as unparsed.
+/// segment completes it. So are all texts of a segment whose definitions come from older rules.
+/// Otherwise, deferred documents stay flagged as unparsed, and old definitions are copied.
 ///
 /// # Errors
 /// Returns [`EngineError::Unindexable`] if the range is empty or out of bounds.
@@ -82,8 +83,6 @@ fn rewrite(
     let parts = snapshot.parts.get(range.clone()).filter(|parts| !parts.is_empty());
     let parts = parts.ok_or_else(outside)?;
     let parse = options.symbols;
-    let reparse = if parse { Reparse::Unparsed } else { Reparse::Nothing };
-    let how = Copying { reparse, share: None, keeps_provisional };
     let mut builder = SegmentBuilder::new(options)?;
     builder.reuse(known);
     builder.runs_on(if parse || analysers.is_some() {
@@ -96,7 +95,12 @@ fn rewrite(
     }
     builder.tokenize_by(parts[parts.len() - 1].segment.tokenizer());
     for part in parts {
-        copy(part, how, &mut builder)?;
+        let reparse = match parse {
+            true if has_older_rules(part) => Reparse::All,
+            true => Reparse::Unparsed,
+            false => Reparse::Nothing,
+        };
+        copy(part, Copying { reparse, share: None, keeps_provisional }, &mut builder)?;
     }
     if range.start == 0 {
         builder.forget_tombstones();
@@ -109,7 +113,7 @@ fn rewrite(
 /// the new shard at the same stream position.
 ///
 /// Nothing is parsed. If [`BuildOptions::symbols`] is set, documents whose definitions are missing
-/// or were extracted with a different rules version are flagged as unparsed.
+/// or were extracted with an older rules version are flagged as unparsed.
 ///
 /// # Errors
 /// Returns [`EngineError::Unindexable`] if `place` is out of bounds.
@@ -122,7 +126,7 @@ pub fn convert(
 ) -> Result<BuiltSegment> {
     let outside = || EngineError::Unindexable(format!("no segment at index {place} to convert"));
     let part = snapshot.parts.get(place).ok_or_else(outside)?;
-    let is_outdated = options.symbols && part.segment.rules() != ax_syntax::RULES_VERSION;
+    let is_outdated = options.symbols && has_older_rules(part);
     let reparse = if is_outdated { Reparse::All } else { Reparse::Nothing };
     let how = Copying { reparse, share: Some((sharding, options.shard)), keeps_provisional: false };
     let mut builder = SegmentBuilder::new(options)?;
@@ -149,6 +153,11 @@ enum Reparse {
     Nothing,
     Unparsed,
     All,
+}
+
+/// Checks whether a segment's rules version is older than the current one, or mixed.
+fn has_older_rules(part: &LiveSegment) -> bool {
+    part.segment.rules() < ax_syntax::RULES_VERSION
 }
 
 fn hull(parts: &[LiveSegment]) -> OffsetRange {

@@ -3,10 +3,14 @@
 
 use super::facts;
 use crate::{
-    EngineError, Result, builder::languages, snapshot::LiveSegment, symbols::DefinitionLocation,
+    EngineError, Result,
+    builder::languages,
+    snapshot::LiveSegment,
+    symbols::{DefinitionLocation, QualifierChecker},
 };
-use ax_query::{Atom, Expr};
+use ax_query::{Atom, Expr, KindFilter, Pattern, QualifiedName};
 use regex_automata::meta::Regex;
+use std::cell::RefCell;
 
 /// A symbol definition and its name.
 pub(super) struct Defined<'a> {
@@ -15,40 +19,66 @@ pub(super) struct Defined<'a> {
     pub(super) name: &'a [u8],
 }
 
-/// A predicate on symbol definitions.
-pub(super) type Condition<'q> = Box<dyn Fn(&Defined<'_>) -> bool + 'q>;
+/// A predicate on symbol definitions. It fails if the segment cannot be read.
+pub(super) type Condition<'q> = Box<dyn Fn(&Defined<'_>) -> Result<bool> + 'q>;
 
 /// Compiles an expression into a predicate.
 pub(super) fn compile(expr: &Expr) -> Result<Condition<'_>> {
     Ok(match expr {
         Expr::And(members) => {
             let members = members.iter().map(compile).collect::<Result<Vec<_>>>()?;
-            Box::new(move |it| members.iter().all(|holds| holds(it)))
+            Box::new(move |it| Ok(!any_returns(false, &members, it)?))
         }
         Expr::Or(members) => {
             let members = members.iter().map(compile).collect::<Result<Vec<_>>>()?;
-            Box::new(move |it| members.iter().any(|holds| holds(it)))
+            Box::new(move |it| any_returns(true, &members, it))
         }
         Expr::Not(inner) => {
             let holds = compile(inner)?;
-            Box::new(move |it| !holds(it))
+            Box::new(move |it| Ok(!holds(it)?))
         }
-        Expr::Atom(atom) => atom_condition(atom)?,
+        Expr::Atom(Atom::Sym { pattern, kinds }) => name_condition(pattern, kinds)?,
+        Expr::Atom(atom) => {
+            let holds = file_condition(atom);
+            Box::new(move |it| Ok(holds(it)))
+        }
     })
 }
 
-fn atom_condition(atom: &Atom) -> Result<Condition<'_>> {
-    Ok(match atom {
-        Atom::Sym { pattern, kinds } => {
-            let regex = Regex::builder().build_from_hir(pattern.hir());
-            let regex = regex.map_err(|error| EngineError::refused(&error))?;
-            let kinds = (!kinds.is_empty()).then(|| languages::kinds(kinds));
-            Box::new(move |it| {
-                let kind = it.part.segment.docs.strings.symbol_kinds.get(it.place.kind as usize);
-                let is_kind = |one: &ax_syntax::Kind| kind.is_some_and(|kind| kind == one.as_str());
-                regex.is_match(it.name) && kinds.as_ref().is_none_or(|all| all.iter().any(is_kind))
-            })
+/// Checks whether any of the conditions returns `wanted`.
+fn any_returns(wanted: bool, conditions: &[Condition<'_>], defined: &Defined<'_>) -> Result<bool> {
+    for holds in conditions {
+        if holds(defined)? == wanted {
+            return Ok(true);
         }
+    }
+    Ok(false)
+}
+
+/// Returns a predicate that checks the qualifiers of a definition whose name is a candidate.
+pub(super) fn qualifier_condition(name: QualifiedName) -> Condition<'static> {
+    let checker = RefCell::new(QualifierChecker::new(name));
+    Box::new(move |it| checker.borrow_mut().matches(&it.part.segment, it.name, it.place))
+}
+
+fn name_condition(pattern: &Pattern, kinds: &[KindFilter]) -> Result<Condition<'static>> {
+    let qualified = QualifiedName::of(pattern);
+    let names = qualified.as_ref().map_or(pattern, QualifiedName::candidates);
+    let regex = Regex::builder().build_from_hir(names.hir());
+    let regex = regex.map_err(|error| EngineError::refused(&error))?;
+    let kinds = (!kinds.is_empty()).then(|| languages::kinds(kinds));
+    let qualifiers = qualified.map(qualifier_condition);
+    Ok(Box::new(move |it| {
+        let kind = it.part.segment.docs.strings.symbol_kinds.get(it.place.kind as usize);
+        let is_kind = |one: &ax_syntax::Kind| kind.is_some_and(|kind| kind == one.as_str());
+        Ok(regex.is_match(it.name)
+            && kinds.as_ref().is_none_or(|all| all.iter().any(is_kind))
+            && !any_returns(false, qualifiers.as_slice(), it)?)
+    }))
+}
+
+fn file_condition(atom: &Atom) -> Box<dyn Fn(&Defined<'_>) -> bool + '_> {
+    match atom {
         Atom::Repo(name) => {
             Box::new(|it| name.is_match(facts(it.part, it.place.doc).repo.as_bytes()))
         }
@@ -76,6 +106,7 @@ fn atom_condition(atom: &Atom) -> Result<Condition<'_>> {
             filter.holds(&it.part.repositories.repo_metadata(facts(it.part, it.place.doc).repo))
         }),
         Atom::Label(filter) => Box::new(|it| it.part.segment.findings.has(it.place.doc, filter)),
-        Atom::Text { .. } => Box::new(|_| false), // `SymbolQuery::of` rejects text patterns
-    })
+        // `SymbolQuery::of` rejects text patterns, and `compile` handles names.
+        Atom::Text { .. } | Atom::Sym { .. } => Box::new(|_| false),
+    }
 }

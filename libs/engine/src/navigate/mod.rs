@@ -7,12 +7,11 @@
 //! - [`references`](crate::Snapshot::references) lists whole-word occurrences of a name in code.
 //!
 //! Lookups compare names and ignore types. If two methods have the same name, both are returned,
-//! with the more likely one first (see [`Origin::distance`]). Resolving names as a compiler does
-//! would require every project's build configuration and a separate tool for each language.
+//! with the more likely one first (see [`Origin::distance`]). `ax-resolve` builds on these
+//! lookups to tell such symbols apart.
 
 mod condition;
 mod definition_filter;
-mod identifier;
 mod imports;
 mod lazy_sort;
 mod name_class;
@@ -75,4 +74,14 @@ fn is_on<'p>(
     let mut shows =
         part.repositories.on_matching_branch(&part.segment.docs, move |name| name == branch);
     move |doc| branch.is_empty() || shows(doc)
+}
+
+/// Returns a predicate that checks whether [`Origin::one_branch`] allows a document.
+fn is_allowed<'p>(part: &'p LiveSegment, origin: &'p Origin) -> impl FnMut(u32) -> bool + 'p {
+    let mut branches = origin.one_branch.then(|| (part.shows(&origin.branch), part.shows("")));
+    move |doc| match &mut branches {
+        None => true,
+        Some((on_branch, _)) if facts(part, doc).repo == origin.repo => on_branch(doc),
+        Some((_, on_default)) => on_default(doc),
+    }
 }

@@ -1,8 +1,9 @@
 //! Finds the identifier at a position in a file.
 
-use super::{identifier, imports::parse_imports, position, proximity::Origin};
+use super::{imports::parse_imports, position, proximity::Origin};
 use crate::{Result, Segment, Snapshot};
 use ax_model::DocKey;
+use ax_syntax::IdentifierRules;
 
 /// A position in a file.
 #[derive(Debug, Clone)]
@@ -51,8 +52,10 @@ impl Snapshot {
             return Ok(Some(place));
         };
         let bytes = &text[line.clone()];
+        let language = segment.docs.strings.language(record.language);
+        let rules = IdentifierRules::for_language(language);
         let name =
-            position::column_offset(bytes, query.column).and_then(|at| identifier::at(bytes, at));
+            position::column_offset(bytes, query.column).and_then(|at| rules.name_at(bytes, at));
         let Some(name) = name else { return Ok(Some(place)) };
         place.name = String::from_utf8_lossy(&bytes[name.clone()]).into_owned();
         place.column = position::column(bytes, name.start);
@@ -61,9 +64,10 @@ impl Snapshot {
             repo: query.key.repo.as_str().to_owned(),
             path: query.key.path.clone(),
             branch: query.branch.unwrap_or_default().to_owned(),
-            language: segment.docs.strings.language(record.language).to_owned(),
-            scopes: scopes(segment, doc, text, line.start + name.start)?,
+            language: language.to_owned(),
+            scopes: scopes(segment, doc, text, &rules, line.start + name.start)?,
             imports: parse_imports(text),
+            one_branch: false,
         };
         Ok(Some(place))
     }
@@ -72,13 +76,19 @@ impl Snapshot {
 /// Returns the names of the definitions that enclose a position, outermost first. Each is preceded
 /// by the name of its container, because a method may be written outside its type. If the position
 /// is on a definition's name, the result includes its container but not the definition itself.
-fn scopes(segment: &Segment, doc: u32, text: &[u8], at: usize) -> Result<Vec<String>> {
+fn scopes(
+    segment: &Segment,
+    doc: u32,
+    text: &[u8],
+    rules: &IdentifierRules,
+    at: usize,
+) -> Result<Vec<String>> {
     let at = u32::try_from(at).unwrap_or(u32::MAX);
     let Some(marks) = segment.marks.of(doc)? else { return Ok(Vec::new()) };
     let mut scopes: Vec<String> = Vec::new();
     let around = marks.scopes_at(at).into_iter().chain(marks.definition_end(at).map(|_| at));
     for start in around {
-        let name = identifier::from(text, start as usize);
+        let name = rules.name_at(text, start as usize).map_or(&[][..], |name| &text[name]);
         let container = container(segment, doc, start, name)?;
         for scope in container.into_iter().chain((start < at).then(|| name.to_vec())) {
             let scope = String::from_utf8_lossy(&scope).into_owned();

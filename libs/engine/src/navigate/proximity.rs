@@ -17,6 +17,9 @@ pub struct Origin {
     pub scopes: Vec<String>,
     /// Modules that the file imports, as slash-separated paths such as `crate/net/sock`.
     pub imports: Vec<String>,
+    /// Restricts results to one branch per repository: `branch` in the origin's repository, and the
+    /// default branch in all others.
+    pub one_branch: bool,
 }
 
 /// A definition or reference to measure the distance to.
@@ -162,11 +165,18 @@ fn folders_between(from: &str, to: &str) -> u32 {
 }
 
 /// Returns the main language of a family whose members can refer to each other's symbols.
+/// Results outside the origin's family sort last, and the navigator stops at the first of them, so
+/// this list must follow `ax_resolve::are_related`.
 pub(super) fn family(language: &str) -> &str {
     match language {
         "C++" | "Objective-C" | "Objective-C++" | "Cuda" | "CUDA" => "C",
-        "TypeScript" | "TSX" | "Vue" | "Svelte" => "JavaScript",
-        "Kotlin" | "Scala" | "Groovy" => "Java",
+        "TypeScript" | "TSX" | "Vue" | "Svelte" | "Astro" => "JavaScript",
+        "Kotlin" | "Scala" | "Groovy" | "Gradle Kotlin DSL" => "Java",
+        "Cython" | "Snakemake" | "Jupyter Notebook" => "Python",
+        "Erlang" => "Elixir",
+        "F#" | "Visual Basic .NET" => "C#",
+        "Alpine Abuild" | "Gentoo Ebuild" | "Gentoo Eclass" => "Shell",
+        "PLSQL" | "PLpgSQL" | "SQLPL" | "TSQL" => "SQL",
         other => other,
     }
 }
@@ -184,6 +194,7 @@ mod tests {
             language: "Rust".into(),
             scopes: owned(&["Sock", "send"]),
             imports: owned(&["crate/util/bytes/Buf", "store"]),
+            one_branch: false,
         }
     }
 

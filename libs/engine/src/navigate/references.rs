@@ -1,7 +1,7 @@
 //! Finds whole-word references to a name. In parsed files, comments and strings are excluded.
 
 use super::{
-    Distance, MAX_NAME_BYTES, Origin, facts, identifier, is_on,
+    Distance, MAX_NAME_BYTES, Origin, facts, is_allowed, is_on,
     lazy_sort::LazySorted,
     position::{self, LineAt},
     proximity::{ProximityScorer, family},
@@ -15,6 +15,7 @@ use crate::{
     snapshot::LiveSegment,
 };
 use ax_query::grams::{GramLimits, plan};
+use ax_syntax::IdentifierRules;
 use memchr::memmem;
 use regex_syntax::hir::Hir;
 use std::ops::Range;
@@ -148,7 +149,8 @@ impl Snapshot {
             add_candidates((number, part), units, query, &scorer, &mut of_part);
             of_part.retain(|it| query.repo.is_none_or(|repo| repo == facts(part, it.doc).repo));
             of_part.retain(|it| shows.as_mut().is_none_or(|shows| shows(it.doc)));
-            candidates.append(&mut of_part);
+            let mut is_allowed = is_allowed(part, origin);
+            candidates.extend(of_part.into_iter().filter(|it| is_allowed(it.doc)));
         }
         let mut candidates = LazySorted::new(candidates, |a: &Candidate<'_>, b: &Candidate<'_>| {
             let place = |of: &Candidate<'_>| (of.part_number, of.doc);
@@ -259,7 +261,8 @@ impl Candidate<'_> {
         let (segment, doc, len) = (&*self.part.segment, self.doc, options.finder.needle().len());
         let text = &*segment.text(doc)?;
         let is_defined = |at: usize| options.defined.binary_search(&(doc, at as u32)).is_ok();
-        let is_whole = |at: &usize| identifier::is_whole(text, &(*at..*at + len));
+        let rules = IdentifierRules::for_language(facts(self.part, doc).language);
+        let is_whole = |at: &usize| rules.is_whole(text, &(*at..*at + len));
         // Load syntax ranges only on the first whole-word match: that costs more than the search.
         let mut marks = None;
         let (mut first, mut num_occurrences, mut num_seen) = (Vec::new(), 0, 0usize);

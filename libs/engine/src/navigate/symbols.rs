@@ -1,10 +1,10 @@
 //! Finds definitions by name.
 
 use super::{
-    NameClass, Origin, SymbolQuery,
+    NameClass, Origin, SymbolName, SymbolQuery,
     condition::{self, Defined},
     definition_filter::DefinitionFilter,
-    facts, is_on,
+    facts, is_allowed, is_on,
     name_search::{MatchedName, NameRank, NameSearch},
     position,
     proximity::{Distance, ProximityScorer},
@@ -16,6 +16,7 @@ use crate::{
     snapshot::LiveSegment,
     symbols::DefinitionLocation,
 };
+use ax_query::QualifiedName;
 use std::ops::ControlFlow;
 
 /// Symbol kinds that rank below other definitions with the same name.
@@ -127,12 +128,21 @@ impl Snapshot {
         stop: &Stop,
     ) -> Result<FoundSymbols> {
         let _active = (SEARCHES.enter(), CORES.take());
-        let (names, scorer) = (NameSearch::new(&query.name)?, ProximityScorer::new(origin));
+        let qualified = match query.name {
+            SymbolName::Matching(pattern) => QualifiedName::of(pattern),
+            SymbolName::Exact(_) => None,
+        };
+        let name =
+            qualified.as_ref().map_or(query.name, |it| SymbolName::Matching(it.candidates()));
+        let (names, scorer) = (NameSearch::new(&name)?, ProximityScorer::new(origin));
         let num = query.files.len();
         let files = query.files.iter().map(|matcher| PathFilter::new(matcher, num));
         let files = files.collect::<Result<Vec<_>>>()?;
-        let rest =
+        let mut rest =
             query.rest.iter().map(|expr| condition::compile(expr)).collect::<Result<Vec<_>>>()?;
+        if let Some(qualified) = &qualified {
+            rest.push(condition::qualifier_condition(qualified.clone()));
+        }
         let (mut answers, mut candidates) = (Vec::new(), Vec::new());
         for part in &self.parts {
             let filter = DefinitionFilter::new(part, query, &files, stop)?;
@@ -140,7 +150,12 @@ impl Snapshot {
             names.each(&part.segment.symbols, &filter, stop, |number, name| {
                 let passes = |place: &DefinitionLocation| {
                     let defined = Defined { part, place, name: &name.name };
-                    rest.iter().all(|holds| holds(&defined) && !stop.is_due())
+                    for holds in &rest {
+                        if !holds(&defined)? || stop.is_due() {
+                            return Ok(false);
+                        }
+                    }
+                    Ok(true)
                 };
                 if collector.add(number, answers.len(), passes)? {
                     answers.push(name);
@@ -177,13 +192,15 @@ struct DefinitionCollector<'a, 'q> {
     filter: &'q DefinitionFilter<'a, 'q>,
     scorer: &'q ProximityScorer<'a>,
     is_on: Box<dyn FnMut(u32) -> bool + 'a>,
+    is_allowed: Box<dyn FnMut(u32) -> bool + 'a>,
     found: Vec<Candidate<'a>>,
 }
 
 impl<'a, 'q> DefinitionCollector<'a, 'q> {
     fn new(filter: &'q DefinitionFilter<'a, 'q>, scorer: &'q ProximityScorer<'a>) -> Self {
         let is_on = Box::new(is_on(filter.part(), scorer));
-        Self { filter, scorer, is_on, found: Vec::new() }
+        let is_allowed = Box::new(is_allowed(filter.part(), scorer.origin()));
+        Self { filter, scorer, is_on, is_allowed, found: Vec::new() }
     }
 
     /// Adds the definitions of a name that pass the filter, and returns whether there were any.
@@ -192,18 +209,20 @@ impl<'a, 'q> DefinitionCollector<'a, 'q> {
         &mut self,
         number: u32,
         name: usize,
-        passes: impl Fn(&DefinitionLocation) -> bool,
+        passes: impl Fn(&DefinitionLocation) -> Result<bool>,
     ) -> Result<bool> {
         let part = self.filter.part();
         let mut places = part.segment.symbols.places(number)?;
         self.filter.with_checker(|checker| places.retain(|place| checker.is_wanted(place)));
-        places.retain(passes);
-        let has_any = !places.is_empty();
+        places.retain(|place| (self.is_allowed)(place.doc));
+        let num_before = self.found.len();
         for place in places {
-            let rank = self.rank(&place)?;
-            self.found.push(Candidate { part, place, name, rank });
+            if passes(&place)? {
+                let rank = self.rank(&place)?;
+                self.found.push(Candidate { part, place, name, rank });
+            }
         }
-        Ok(has_any)
+        Ok(self.found.len() > num_before)
     }
 
     /// Returns the sort key of a definition.

@@ -11,6 +11,7 @@ use crate::{
     rank::RankingInputs,
     scan::stop_poller::StopPoller,
     snapshot::LiveSegment,
+    symbols::QualifierChecker,
     util::bit_set::BitSet,
 };
 use ax_query::{Matcher, grams::GramQuery};
@@ -372,7 +373,8 @@ impl CandidateSelector<'_> {
         };
         let stop = || self.stop.is_due();
         let (mut cache, poller) = (FinderCache::default(), StopPoller::new(&stop));
-        let mut hits = Vec::new();
+        let (mut hits, mut places) = (Vec::new(), Vec::new());
+        let mut qualifiers = atom.qualified.clone().map(QualifierChecker::new);
         let units = self.part.visible_runs(units)?;
         for (looked_at, unit) in units.iter().enumerate() {
             if looked_at.is_multiple_of(UNITS_PER_CHECK) && self.stop.is_due() {
@@ -387,15 +389,23 @@ impl CandidateSelector<'_> {
                     atom.finder.find(&mut cache, named.name, 0, len, &poller)
                 {
                     named.each_place(|place| {
-                        if !is_wanted(place.kind) || !within.has(place.doc) {
-                            return;
+                        if is_wanted(place.kind) && within.has(place.doc) {
+                            places.push(place);
+                        }
+                    })?;
+                    for place in places.drain(..) {
+                        if let Some(qualifiers) = &mut qualifiers
+                            && (stop()
+                                || !qualifiers.matches(&self.part.segment, named.name, &place)?)
+                        {
+                            continue;
                         }
                         hits.push(SymbolHit {
                             doc: place.doc,
                             start: place.start.saturating_add(start as u32),
                             end: place.start.saturating_add(end as u32),
                         });
-                    })?;
+                    }
                 }
             }
             let bytes = self.symbol_bytes + size_of_val(hits.as_slice());

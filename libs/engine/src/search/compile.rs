@@ -6,7 +6,8 @@ use crate::{
     segment::block_filters::Windows,
 };
 use ax_query::{
-    Atom, Expr, FactFilter, Field, LabelFilter, Matcher, OwnerFilter, Pattern, Query, SizeRange,
+    Atom, Expr, FactFilter, Field, LabelFilter, Matcher, OwnerFilter, Pattern, QualifiedName,
+    Query, SizeRange,
     grams::{GramLimits, GramQuery, plan, plan_in_either_case},
 };
 use ax_syntax::Kind;
@@ -68,6 +69,8 @@ pub(super) struct SymbolAtom {
     pub(super) grams: GramQuery,
     /// The kinds to find; `None` for all.
     pub(super) kinds: Option<Vec<Kind>>,
+    /// Set if the pattern has qualifiers. `finder` then only selects candidates.
+    pub(super) qualified: Option<QualifiedName>,
 }
 
 /// A filter on repositories.
@@ -200,9 +203,12 @@ impl<'q> Plan<'q> {
                 if wanted {
                     self.terms.add_symbol(pattern);
                 }
-                let (finder, grams) = compiled(pattern, num)?;
+                let qualified = QualifiedName::of(pattern);
+                let names = qualified.as_ref().map_or(pattern, QualifiedName::candidates);
+                let (finder, grams) = compiled(names, num)?;
                 let kinds = (!kinds.is_empty()).then(|| languages::kinds(kinds));
-                PlanNode::Symbol(push(&mut self.symbols, SymbolAtom { finder, grams, kinds }))
+                let atom = SymbolAtom { finder, grams, kinds, qualified };
+                PlanNode::Symbol(push(&mut self.symbols, atom))
             }
             Atom::File(matcher) => {
                 PlanNode::File(push(&mut self.files, PathFilter::new(matcher, num)?))

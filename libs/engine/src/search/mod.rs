@@ -17,6 +17,7 @@ mod collect;
 mod compile;
 mod document;
 mod evaluate;
+pub(crate) mod file_search;
 pub(crate) mod finder;
 mod hit;
 mod inner_literal;

@@ -157,15 +157,21 @@ impl Snippets {
     }
 }
 
-/// Builds every matching line of a text, without context.
-pub(super) fn show_all(text: &[u8], found: &Collected, max_line_bytes: usize) -> Lines {
+/// Builds the lines to display for a text that is not in a segment.
+pub(super) fn show_text(text: &[u8], found: &Collected, options: &SearchOptions) -> Lines {
     let (mut line, mut spans) = (Line { range: 0..0, number: 1 }, found.spans.as_slice());
-    let mut snippets = Snippets::default();
-    for end in found.lines.iter().map(|end| *end as usize) {
+    let (mut snippets, mut last) = (Snippets::default(), None);
+    for end in found.lines.iter().take(options.max_lines_per_file).map(|end| *end as usize) {
         line.number += memchr_iter(b'\n', &text[line.range.end..end]).count() as u64;
         line.range = memrchr(b'\n', &text[..end]).map_or(0, |at| at + 1)..end;
+        let before = last.replace(line.clone());
+        let shown = before.map_or(0, |it| snippets.add_after(text, it, line.number, options));
+        snippets.add_before(text, &line, shown, options);
         snippets.mark(&line, &mut spans);
-        snippets.add(text, &line, max_line_bytes);
+        snippets.add(text, &line, options.max_line_bytes);
+    }
+    if let Some(last) = last {
+        snippets.add_after(text, last, u64::MAX, options);
     }
     snippets.lines.take()
 }

@@ -171,7 +171,7 @@ impl Segment {
     }
 
     /// Returns the version of the symbol extraction rules, or zero if versions are mixed.
-    pub(crate) fn rules(&self) -> u32 {
+    pub fn rules(&self) -> u32 {
         self.sections.footer().rules
     }
 

@@ -107,6 +107,38 @@ impl Snapshot {
         paths.into_iter().take(limit).map(found).collect()
     }
 
+    /// Returns the first `limit` files on a branch whose path is `suffix`, or ends with a slash and
+    /// `suffix`. May be incomplete on timeout.
+    pub fn paths_ending_with(
+        &self,
+        suffix: &str,
+        repo: Option<&RepoName>,
+        branch: &str,
+        limit: usize,
+        stop: &Stop,
+    ) -> Vec<FoundPath> {
+        let mut found = BTreeSet::new();
+        for part in &self.parts {
+            let (keys, mut is_shown) = (&part.segment.keys, part.shown_on(branch));
+            let all =
+                repo.map_or(0..keys.num(), |repo| keys.with_prefix(&DocKey::repo_prefix(repo)));
+            let has_suffix = |key: &u32| {
+                let rest = keys.bytes(*key).strip_suffix(suffix.as_bytes());
+                matches!(rest, Some([.., b'/' | b'\0']))
+            };
+            let all = all.take_while(|key| key % KEYS_PER_CHECK > 0 || !stop.is_due());
+            let matching = all.filter(has_suffix).filter(|key| is_shown(*key)).take(limit);
+            found.extend(
+                matching
+                    .filter_map(|key| std::str::from_utf8(keys.bytes(key)).ok()?.split_once('\0')),
+            );
+        }
+        let (found, score) = (found.into_iter().take(limit), Reverse(0));
+        found
+            .map(|(repo, path)| FoundPath { score, repo: repo.into(), path: path.into() })
+            .collect()
+    }
+
     /// Returns the `limit` best fuzzy matches among a branch's files. May be incomplete on timeout.
     pub fn find_paths(
         &self,

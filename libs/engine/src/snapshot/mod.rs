@@ -8,6 +8,7 @@ mod code_owners;
 pub(crate) mod current_repositories;
 pub(crate) mod each_definition;
 pub(crate) mod mask;
+mod scope;
 
 use crate::{
     FileView, LiveDoc, Mask, Result, Segment, SkippedDoc, Stats,
@@ -129,7 +130,17 @@ impl Snapshot {
     /// Returns the version of a file on `branch`. If no branch is given, returns the version on the
     /// default branch, falling back to the first version.
     pub fn file(&self, key: &DocKey, branch: Option<&str>) -> Result<Option<FileView>> {
-        let version = self.version(key, branch, None)?;
+        self.file_with_blob(key, branch, None)
+    }
+
+    /// Like [`Self::file`]. If `blob` (in hex) is given, considers only versions with that blob ID.
+    pub fn file_with_blob(
+        &self,
+        key: &DocKey,
+        branch: Option<&str>,
+        blob: Option<&str>,
+    ) -> Result<Option<FileView>> {
+        let version = self.version(key, branch, blob)?;
         version.map(|(part, doc)| part.view(doc)).transpose()
     }
 

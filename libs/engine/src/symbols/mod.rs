@@ -18,11 +18,13 @@
 //! `start` is a byte offset in the document's text. `container` is 0 for none, or 1 + the sorted
 //! index of a name. Names never contain a line feed.
 
+mod qualifiers;
 mod reader;
 mod run;
 mod sieve;
 mod writer;
 
+pub(crate) use qualifiers::QualifierChecker;
 pub(crate) use reader::{StoredName, Symbols};
 pub(crate) use run::NameRun;
 pub(crate) use writer::SymbolsBuilder;

@@ -25,13 +25,15 @@ pub struct GitFolders {
     git_dir: PathBuf,
     /// Directory that contains the branches, shared by all worktrees.
     common_dir: PathBuf,
+    /// Whether a change of the tags matters.
+    pub(super) has_tags: bool,
 }
 
 impl GitFolders {
     /// Collects the directories of an open repository.
     pub fn new(place: &Path, repo: &gix::Repository) -> Self {
         let (git_dir, common_dir) = (repo.git_dir().to_owned(), repo.common_dir().to_owned());
-        Self { place: place.to_owned(), git_dir, common_dir }
+        Self { place: place.to_owned(), git_dir, common_dir, has_tags: false }
     }
 
     /// Watches the files and directories that store branches. Symlinks are not followed, so a
@@ -53,7 +55,7 @@ impl GitFolders {
             return renewal.give_up();
         }
         let mut folders = vec![self.heads()];
-        folders.extend(self.remotes());
+        folders.extend(self.optional_folders());
         while let Some(folder) = folders.pop().filter(|_| renewal.is_whole()) {
             renewal.add(&folder, Interest::Refs); // watch before reading
             let Ok(entries) = std::fs::read_dir(&folder) else { return renewal.give_up() };
@@ -81,9 +83,10 @@ impl GitFolders {
         self.common_dir.join("refs/heads")
     }
 
-    /// Returns the directory of the remote-tracking branches, if there is one.
-    fn remotes(&self) -> Option<PathBuf> {
-        Some(self.common_dir.join("refs/remotes")).filter(|path| path.is_dir())
+    /// Returns the directories of the remote-tracking branches and of the tags, if they exist.
+    fn optional_folders(&self) -> impl Iterator<Item = PathBuf> {
+        let names = ["refs/remotes"].into_iter().chain(self.has_tags.then_some("refs/tags"));
+        names.map(|name| self.common_dir.join(name)).filter(|path| path.is_dir())
     }
 }
 
@@ -118,8 +121,8 @@ impl Files {
             self.file(&folders.git_dir.join(reftable::TABLES_LIST))?;
             return self.file(&folders.common_dir.join(reftable::TABLES_LIST));
         }
-        if let Some(remotes) = folders.remotes() {
-            self.folder(&remotes)?;
+        for folder in folders.optional_folders() {
+            self.folder(&folder)?;
         }
         self.folder(&folders.heads())
     }

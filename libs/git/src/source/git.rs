@@ -1,6 +1,6 @@
 //! Reads the refs and object database of a local git repository.
 
-use super::{BranchTip, GitFolders, SourceLocation, reftable, tracking};
+use super::{BranchTip, GitFolders, SourceLocation, reftable, tags, tracking};
 use crate::{SourceError, error::explain};
 use gix::{
     ObjectId,
@@ -46,6 +46,8 @@ pub struct Refs {
     pub heads: Vec<(String, ObjectId)>,
     /// Remote-tracking branches of `origin`, named like `origin/main`, sorted by name.
     pub tracking: Vec<(String, ObjectId)>,
+    /// Tag names and their unpeeled targets, sorted by name. Empty unless tags are indexed.
+    pub tags: Vec<(String, ObjectId)>,
     /// Modification time of the git configuration.
     pub configured_at: Option<SystemTime>,
     /// Whether any branch is a symbolic ref, whose target may not be a branch.
@@ -65,7 +67,7 @@ impl GitRepo {
     }
 
     /// Like [`Self::open`], but cheaper to close, and with less room for new packs.
-    pub(super) fn open_for_snapshot(path: &Path, place: &str) -> Result<Self, SourceError> {
+    pub fn open_for_snapshot(path: &Path, place: &str) -> Result<Self, SourceError> {
         Self::open_with_slots(path, place, SNAPSHOT_SLOTS)
     }
 
@@ -115,8 +117,28 @@ impl GitRepo {
         self.repo.to_thread_local().common_dir().join("config")
     }
 
-    /// Reads the current branches.
+    /// Makes [`Self::refs`] and [`Self::folders`] cover the tags too. That is optional, because
+    /// thousands of idle repositories would pay for it in every check.
+    pub(super) fn with_tags(mut self, has_tags: bool) -> Self {
+        self.folders.has_tags = has_tags;
+        self
+    }
+
+    /// Opens the repository at `path` again, with the same settings.
+    pub(super) fn reopened(&self, path: &Path) -> Result<Self, SourceError> {
+        Ok(Self::open_for_snapshot(path, &self.place)?.with_tags(self.folders.has_tags))
+    }
+
+    /// Reads the current branches, and the tags if they are indexed.
     pub fn refs(&self) -> Result<Refs, SourceError> {
+        let mut refs = self.branches()?;
+        if self.folders.has_tags {
+            refs.tags = tags::read(&self.repo.to_thread_local())?;
+        }
+        Ok(refs)
+    }
+
+    fn branches(&self) -> Result<Refs, SourceError> {
         let repo = self.repo.to_thread_local();
         // A repository that is being deleted must not be mistaken for one with no branches.
         let needed = [(repo.git_dir(), "HEAD"), (repo.common_dir(), "refs")];
@@ -169,7 +191,7 @@ impl GitRepo {
         }
         heads.sort();
         let tracking = tracking::read(&repo);
-        Ok(Refs { default_branch, heads, tracking, configured_at, has_aliases })
+        Ok(Refs { default_branch, heads, tracking, tags: Vec::new(), configured_at, has_aliases })
     }
 
     /// Returns the tree and commit time of each branch, and the names of branches that do not point
@@ -197,6 +219,15 @@ pub fn thread_handle(repo: &gix::ThreadSafeRepository) -> gix::Repository {
     repo
 }
 
+/// Returns the commit that `HEAD` points to.
+pub fn head_commit(repo: &gix::Repository) -> Option<ObjectId> {
+    if !reftable::is_used(repo.common_dir()) {
+        return repo.head_id().ok().map(gix::Id::detach);
+    }
+    let Refs { default_branch, heads, .. } = reftable::branches(repo.git_dir()).ok()?;
+    heads.into_iter().find(|(name, _)| *name == default_branch).map(|(_, commit)| commit)
+}
+
 /// Returns the tree of a commit, if both objects exist.
 pub(super) fn commit_tree(repo: &gix::Repository, commit: ObjectId) -> Option<ObjectId> {
     let data = crate::tree_diff::read_verified(repo, commit, Kind::Commit).ok()?;
@@ -210,7 +241,11 @@ fn short_name(name: &gix::refs::FullNameRef) -> String {
     crate::tree_diff::key_path(short.as_bstr()) // branch names are also arbitrary bytes
 }
 
-fn tip(repo: &gix::Repository, name: &str, commit: ObjectId) -> Result<BranchTip, SourceError> {
+pub(super) fn tip(
+    repo: &gix::Repository,
+    name: &str,
+    commit: ObjectId,
+) -> Result<BranchTip, SourceError> {
     let corrupt = |reason: String| SourceError::Corrupt(format!("branch {name}: {reason}"));
     let data = crate::tree_diff::read_verified(repo, commit, Kind::Commit)
         .map_err(|error| corrupt(error.to_string()))?;

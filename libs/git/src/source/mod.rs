@@ -11,14 +11,16 @@ pub mod reftable;
 mod remote;
 mod selection;
 mod submodules;
+pub mod tags;
 mod tracking;
 mod tree_store;
 
 pub use folders::GitFolders;
-pub use git::{GitRepo, Refs, thread_handle};
+pub use git::{GitRepo, Refs, head_commit, thread_handle};
 pub use heads::{BranchTip, Chosen, choose, compile as compile_branches};
 pub use location::SourceLocation;
 pub use remote::{Access, HostAccount, Mirror, read_authorities};
+pub use selection::PathSelection;
 pub use submodules::{MissingSubmodule, Submodules};
 
 use crate::{
@@ -96,7 +98,8 @@ impl Source {
                 let submodules =
                     Box::new(Submodules::new(config, name, source, Some(*url.clone())));
                 let mirror = Mirror::open(&config.data_dir, name, source, url)?;
-                let repo = GitRepo::open_for_snapshot(mirror.path(), &without_secrets(source))?;
+                let repo = GitRepo::open_for_snapshot(mirror.path(), &without_secrets(source))?
+                    .with_tags(config.has_tags);
                 let mirror = Some(Box::new((mirror, config.access.clone())));
                 let selection = Box::new(Selection::new(&config.paths));
                 Ok(Self::Git(GitSource { repo, is_used: false, mirror, submodules, selection }))
@@ -116,7 +119,7 @@ impl Source {
             reason: error.to_string(),
         })?;
         if GitRepo::looks_like_one(path) {
-            let repo = GitRepo::open_for_snapshot(path, &place)?;
+            let repo = GitRepo::open_for_snapshot(path, &place)?.with_tags(config.has_tags);
             let submodules = Box::new(Submodules::new(config, name, &place, repo.origin()));
             let selection = Box::new(Selection::new(&config.paths));
             let git = GitSource { repo, is_used: false, mirror: None, submodules, selection };
@@ -188,9 +191,9 @@ impl Source {
 /// Settings for a snapshot.
 #[derive(Debug, Clone, Copy)]
 pub struct SnapshotOptions<'a> {
-    /// Branch glob patterns. Empty selects all branches.
+    /// Glob patterns for branches and [`tags`]. Without a branch pattern, all branches are selected.
     pub patterns: &'a [String],
-    /// Maximum number of branches.
+    /// Maximum number of branches, and separately of tags.
     pub max_branches: usize,
     /// Number of shards to spread the repository over.
     pub spread: u32,
@@ -211,9 +214,27 @@ impl GitSource {
             Some((mirror, _)) => mirror.path(),
             None => Path::new(self.repo.place()),
         };
-        if let Ok(repo) = GitRepo::open_for_snapshot(path, self.repo.place()) {
+        if let Ok(repo) = self.repo.reopened(path) {
             self.repo = repo;
         }
+    }
+
+    /// Selects the branches, and then the tags. Tag patterns do not restrict the branches.
+    fn select(
+        &self,
+        refs: &mut Refs,
+        options: &SnapshotOptions<'_>,
+    ) -> Result<Chosen, SourceError> {
+        let mut patterns = options.patterns.to_vec();
+        patterns.retain(|pattern| !tags::is_pattern(pattern));
+        let of_origin = tracking::select(refs, &patterns)?;
+        let (tips, others) = self.repo.tips(refs)?;
+        let for_branches = SnapshotOptions { patterns: &patterns, ..*options };
+        let mut chosen = choose(tips, &refs.default_branch, &for_branches)?;
+        let tags = tags::select(&self.repo.handle().to_thread_local(), refs, options)?;
+        chosen.taken.extend(tags);
+        chosen.left_out.extend(others.into_iter().chain(of_origin));
+        Ok(chosen)
     }
 
     fn snapshot(
@@ -224,7 +245,7 @@ impl GitSource {
         if let Some((mirror, access)) = self.mirror.as_deref()
             && mirror.fetch(access, stop)?
         {
-            self.repo = GitRepo::open_for_snapshot(mirror.path(), self.repo.place())?;
+            self.repo = self.repo.reopened(mirror.path())?;
         } else if self.is_used {
             self.reopen();
         }
@@ -234,11 +255,7 @@ impl GitSource {
             None => git_config_facts::from_git_config(&self.repo.config_path()),
         };
         let mut refs = self.repo.refs()?;
-        let of_origin = tracking::select(&mut refs, options.patterns)?;
-        let (tips, others) = self.repo.tips(&refs)?;
-        let Chosen { taken, mut left_out } = choose(tips, &refs.default_branch, options)?;
-        left_out.extend(others);
-        left_out.extend(of_origin);
+        let Chosen { taken, left_out } = self.select(&mut refs, options)?;
         let now_ms = ax_model::now_ms();
         let mut branches = Vec::with_capacity(taken.len());
         let mut committed_at_ms = Vec::with_capacity(taken.len());

@@ -49,6 +49,16 @@ pub fn targets(git_dir: &Path, prefixes: &[&str]) -> Result<Vec<ObjectId>, Strin
     Ok(ids)
 }
 
+/// Returns the full names and unpeeled targets of the refs that are named `prefix` or are below it.
+/// Blocking.
+///
+/// # Errors
+///
+/// Fails as [`targets`] does.
+pub fn named_targets(git_dir: &Path, prefix: &str) -> Result<Vec<(Vec<u8>, ObjectId)>, String> {
+    Ok(list(git_dir, &[prefix])?.into_iter().map(|listed| (listed.name, listed.id)).collect())
+}
+
 /// Reads the branches. Leaves `configured_at` unset.
 pub(super) fn branches(git_dir: &Path) -> Result<Refs, String> {
     // Read `HEAD` first: if the tables are damaged, `for-each-ref` may succeed and list nothing.

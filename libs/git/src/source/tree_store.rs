@@ -31,20 +31,21 @@ impl TreeStore {
     /// Opens the store, or creates an empty one with the given hash algorithm.
     pub fn open(path: &Path, hash: gix::hash::Kind) -> Result<Self, SourceError> {
         if path.join("HEAD").is_file() {
-            let options =
-                gix::open::Options::isolated().open_path_as_is(true).object_store_slots(SLOTS);
-            let repo = gix::ThreadSafeRepository::open_opts(path, options)
-                .map_err(|error| SourceError::Disk(explain(&error)))?;
-            if repo.to_thread_local().object_hash() == hash {
-                return Ok(Self { repo });
+            let store = Self::open_existing(path)?;
+            if store.hash() == hash {
+                return Ok(store);
             }
         }
-        let disk = |error: std::io::Error| SourceError::Disk(error.to_string());
-        if path.exists() {
-            std::fs::remove_dir_all(path).map_err(disk)?; // incomplete, or uses another hash
-        }
-        std::fs::create_dir_all(path).map_err(disk)?;
-        Ok(Self { repo: init_bare(path, hash)? })
+        init_bare(path, hash)?;
+        Self::open_existing(path)
+    }
+
+    fn open_existing(path: &Path) -> Result<Self, SourceError> {
+        let options =
+            gix::open::Options::isolated().open_path_as_is(true).object_store_slots(SLOTS);
+        let repo = gix::ThreadSafeRepository::open_opts(path, options)
+            .map_err(|error| SourceError::Disk(explain(&error)))?;
+        Ok(Self { repo })
     }
 
     /// Returns a handle that can be sent to another thread.
@@ -101,15 +102,25 @@ fn quoted(path: &Path) -> Vec<u8> {
     line
 }
 
-/// Creates a bare repository with the given hash algorithm, in an empty directory.
-pub fn init_bare(
-    path: &Path,
-    hash: gix::hash::Kind,
-) -> Result<gix::ThreadSafeRepository, SourceError> {
+/// Replaces `path` with an empty bare repository. It is created in a temporary directory and then
+/// renamed, so a crash cannot leave a partial repository.
+pub fn init_bare(path: &Path, hash: gix::hash::Kind) -> Result<(), SourceError> {
+    let disk = |error: std::io::Error| SourceError::Disk(format!("{}: {error}", path.display()));
+    let fresh = path.with_extension("new");
+    if fresh.exists() {
+        std::fs::remove_dir_all(&fresh).map_err(disk)?;
+    }
+    std::fs::create_dir_all(&fresh).map_err(disk)?;
     let options = gix::create::Options { object_hash: Some(hash), ..Default::default() };
     let (kind, open) = (gix::create::Kind::Bare, gix::open::Options::isolated());
-    gix::ThreadSafeRepository::init_opts(path, kind, options, open)
-        .map_err(|error| SourceError::Disk(explain(&error)))
+    gix::ThreadSafeRepository::init_opts(&fresh, kind, options, open)
+        .map_err(|error| SourceError::Disk(explain(&error)))?;
+    if path.exists() {
+        // Without `HEAD`, a partly deleted directory is not mistaken for a repository.
+        _ = std::fs::remove_file(path.join("HEAD"));
+        std::fs::remove_dir_all(path).map_err(disk)?;
+    }
+    std::fs::rename(&fresh, path).map_err(disk)
 }
 
 /// Writes a tree.

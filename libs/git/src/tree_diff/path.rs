@@ -22,6 +22,19 @@ pub fn key_path(raw: &BStr) -> String {
     if text.len() <= MAX_BYTES { text } else { shorten(&text) }
 }
 
+/// Reverses [`key_path`], except for truncated paths. Returns `None` for any other spelling of a
+/// path, because purges and filters match only the key path.
+pub fn git_path(key: &str) -> Option<Vec<u8>> {
+    let mut pieces = key.split(char::REPLACEMENT_CHARACTER);
+    let mut raw = pieces.next()?.as_bytes().to_vec();
+    for piece in pieces {
+        let (digits, rest) = piece.split_at_checked(2)?;
+        raw.push(u8::from_str_radix(digits, 16).ok()?);
+        raw.extend(rest.as_bytes());
+    }
+    (key_path(raw.as_slice().into()) == key).then_some(raw)
+}
+
 fn escape(raw: &[u8]) -> String {
     let mut text = String::with_capacity(raw.len() + 16);
     let push_bytes = |text: &mut String, bytes: &[u8]| {
@@ -64,6 +77,13 @@ mod tests {
     }
 
     #[test]
+    fn other_spellings_of_a_path_are_rejected() {
+        for key in ["\u{fffd}2eenv", "a\u{fffd}FF", "a\u{fffd}f", "a\u{fffd}"] {
+            assert_eq!(git_path(key), None, "{key}");
+        }
+    }
+
+    #[test]
     fn long_paths_are_cut_and_stay_distinct() {
         let long = |last: &str| key_path(format!("{}{last}", "é/".repeat(3000)).as_str().into());
         assert!(long("a").len() <= MAX_BYTES);
@@ -78,6 +98,7 @@ mod tests {
         ) {
             let (key_a, key_b) = (key_path(a.as_slice().into()), key_path(b.as_slice().into()));
             prop_assert_eq!(key_a == key_b, a == b);
+            prop_assert_eq!(git_path(&key_a), Some(a));
         }
     }
 }

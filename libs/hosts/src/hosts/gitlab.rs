@@ -96,14 +96,14 @@ impl Host for GitLab {
         Some(WebhookGuide {
             route: "gitlab",
             place,
-            events: "Push; for group webhooks, also Project, Subgroup and Member",
+            events: "Push and Tag push; for group webhooks, also Project, Subgroup and Member",
         })
     }
 
     fn hook(&self, group: &str, url: &str, secret: &str) -> Option<Hook> {
         let body = json!({
             "url": url, "token": secret, "push_events": true, "project_events": true, "subgroup_events": true,
-            "member_events": true,
+            "member_events": true, "tag_push_events": true,
         });
         Some(Hook {
             path: format!("groups/{}/hooks", escape(group)),

@@ -130,13 +130,18 @@ pub fn parse_position(params: &Params) -> Result<PlaceQuestion, CodedError> {
         params.required(name)?;
         params.number(name, 1)
     };
+    let file = parse_file(params)?;
+    Ok(PlaceQuestion { line: number("line")?.into(), column: number("col")?, ..file })
+}
+
+/// Parses the parameters that select a version of a file.
+pub(super) fn parse_file(params: &Params) -> Result<PlaceQuestion, CodedError> {
     Ok(PlaceQuestion {
         repo: params.required("repo")?.to_owned(),
         path: params.required("path")?.to_owned(),
         branch: params.text("branch").to_owned(),
         blob: params.text("blob").to_ascii_lowercase(),
-        line: number("line")?.into(),
-        column: number("col")?,
+        ..Default::default()
     })
 }
 

@@ -105,7 +105,6 @@ fn conditions_in_parentheses_are_no_names() {
         ("-file:contains.content(foo) x", "contains.content", "WORDS file:NAME"),
         ("path:has.owner(me) x", "has.owner", "CODEOWNERS"),
         ("f:has.contributor(me) x", "has.contributor", "CODEOWNERS"),
-        ("rev:at.time(yesterday) x", "at.time", "branch:main"),
     ] {
         refused(text, place, proposes);
     }

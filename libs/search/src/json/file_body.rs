@@ -23,6 +23,7 @@ pub fn file_body(mut file: pb::FileMatch) -> FileBody {
         repo: file.repo,
         branch: file.branches.first().cloned().unwrap_or_default(),
         branches: file.branches,
+        commit: file.commit,
         path: file.path,
         language: file.language,
         blob: file.blob,

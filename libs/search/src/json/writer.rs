@@ -121,7 +121,9 @@ fn prefetch_data(file: &FileMatch) {
 fn write_files(files: &[FileMatch], json: &mut Vec<u8>) -> Result<(), CodedError> {
     for (i, file) in prefetching(files.iter(), prefetch_data).enumerate() {
         json.extend_from_slice(if i > 0 { b"," } else { b"" });
-        if !file.labels.is_empty() || !file.signals.is_empty() || !file.lines.is_empty() {
+        let has_rare_fields =
+            !(file.labels.is_empty() && file.signals.is_empty() && file.commit.is_empty());
+        if has_rare_fields || !file.lines.is_empty() {
             write_value(&file_body(file.clone()), json)?;
             continue;
         }
@@ -358,6 +360,7 @@ mod tests {
                     committed_at_ms,
                     definition_line: 1,
                     shard: 2,
+                    commit: if num_bytes % 4 == 0 { "4f1c".into() } else { String::new() },
                     packed_lines: None,
                     signals: Vec::new(),
                 }

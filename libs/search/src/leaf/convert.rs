@@ -32,6 +32,7 @@ fn summary(outcome: &SearchOutcome, shard: ShardId) -> pb::LeafSummary {
         groups: outcome.groups.iter().map(group).collect(),
         explanation: explain::plan(outcome, shard),
         applied_owners: false,
+        applied_scope: false,
     }
 }
 
@@ -51,6 +52,7 @@ fn file_match(hit: FileHit, shard: u32) -> pb::FileMatch {
         path_ranges: spans(hit.path_ranges),
         labels: hit.labels,
         shard,
+        commit: String::new(),
         committed_at_ms: hit.committed_at_ms,
         signals: hit.signals.into_iter().map(explain::signal).collect(),
     }

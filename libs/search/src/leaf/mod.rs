@@ -25,13 +25,14 @@ use ax_access::Readable;
 use ax_engine::{EngineError, GroupBy, LongSearchCallback, SearchOptions, Snapshot, Stop};
 use ax_model::{Code, CodedError, DocKey, Offset, RepoName, ShardId};
 use ax_proto::search::{
-    FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateResponse,
+    FileRequest, FileResponse, FileScope, LeafRequest, ListRequest, ListResponse, NavigateResponse,
     SearchOptions as Wanted, ShardAnswer,
 };
 use ax_query::{OutputOptions, Query, Select};
 use ax_telemetry::blocking_briefly;
 use masks::Masks;
 use parking_lot::Mutex;
+use prost::Message as _;
 use std::{
     sync::{
         Arc,
@@ -126,7 +127,8 @@ impl Leaf {
         for attempt in 0.. {
             let view = self.shards.view_at(shard, position, deadline).await?;
             let ranking = self.ranking.active();
-            let cache_entry = self.results.as_deref().filter(|_| !wanted.no_cache);
+            let cache_entry =
+                self.results.as_deref().filter(|_| !wanted.no_cache && request.scope.is_none());
             let cache_entry = cache_entry.map(|results| {
                 let key = result_key(&view, readable, (&ranking, today), &query, &wanted);
                 (results, key.with_owners(request.owners.as_deref()))
@@ -145,9 +147,15 @@ impl Leaf {
             let permit = Arc::new(Mutex::new(Some(permit)));
             let released = permit.clone();
             let on_long = LongSearchCallback::new(move || drop(released.lock().take()));
+            let scope = request.scope.clone().map(FileScope::decode).transpose();
+            let scope =
+                scope.map_err(|_| CodedError::new(Code::BadRequest, "invalid file scope"))?;
             let work = move |snapshot: &Snapshot, stop: &Stop| {
                 let _permit = permit;
-                snapshot
+                let restricted = scope.map(|scope| snapshot.within(&scope));
+                restricted
+                    .as_ref()
+                    .unwrap_or(snapshot)
                     .search(&query, &options, stop)
                     .map(|outcome| convert::reply(outcome, shard, wanted.packed_lines))
             };
@@ -155,6 +163,7 @@ impl Leaf {
                 Ok((mut reply, of_set)) => {
                     reply.summary.answer = of_set;
                     reply.summary.applied_owners = request.owners.is_some();
+                    reply.summary.applied_scope = request.scope.is_some();
                     if let Some((results, key)) = cache_entry
                         && is_cacheable(&reply.summary, &view.answer(&self.node_id))
                     {
@@ -248,11 +257,19 @@ impl Leaf {
         let readable = self.masks.readable(request.readable.as_ref())?;
         let key = RepoName::new(request.repo).and_then(|repo| DocKey::new(repo, request.path));
         let key = key.map_err(|error| CodedError::new(Code::BadRequest, error.to_string()))?;
+        let (shard, position) = (ShardId(request.shard), Offset(request.min_position));
         for attempt in 0.. {
-            let view = self.shards.view(ShardId(request.shard)).await?;
-            let (key, branch) = (key.clone(), request.branch.clone());
+            let view = match request.min_position {
+                0 => self.shards.view(shard).await?,
+                _ => self.shards.view_at(shard, position, Instant::now() + DEFAULT_TIMEOUT).await?,
+            };
+            let (key, branch, blob) = (key.clone(), request.branch.clone(), request.blob.clone());
             let work = move |snapshot: &Snapshot, _: &Stop| {
-                snapshot.file(&key, Some(branch.as_str()).filter(|branch| !branch.is_empty()))
+                snapshot.file_with_blob(
+                    &key,
+                    navigate::non_empty(&branch),
+                    navigate::non_empty(&blob),
+                )
             };
             match self.run_engine(&view, &readable, None, None, work).await? {
                 Ok((found, of_set)) => return Ok(convert::file(found, self.origin(&view, of_set))),

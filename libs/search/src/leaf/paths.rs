@@ -10,7 +10,7 @@ pub(super) fn answer(
     snapshot: &Snapshot,
     stop: &Stop,
 ) -> NavigateResponse {
-    let PathQuestion { repo, branch, folder, glob, after, letters, limit } = question;
+    let PathQuestion { repo, branch, folder, glob, after, letters, limit, is_suffix } = question;
     let (name, limit) = (RepoName::new(repo.as_str()).ok(), *limit as usize);
     let below = Some(glob).filter(|glob| !glob.is_empty()).and_then(|glob| Matcher::path(glob));
     let found = match &name {
@@ -18,6 +18,9 @@ pub(super) fn answer(
         Some(repo) if letters.is_empty() => {
             let query = FolderQuery { repo, branch, folder, below: below.as_ref(), after };
             snapshot.folder(&query, limit + 1, stop)
+        }
+        repo if *is_suffix => {
+            snapshot.paths_ending_with(letters, repo.as_ref(), branch, limit + 1, stop)
         }
         repo => snapshot.find_paths(Letters::new(letters), repo.as_ref(), branch, limit + 1, stop),
     };

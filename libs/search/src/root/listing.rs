@@ -2,7 +2,7 @@
 //! them.
 
 use super::Root;
-use ax_model::{Code, CodedError, RepoName, Router, ShardId};
+use ax_model::{Code, CodedError, RepoName, Router, ShardId, VersionToken};
 use ax_proto::search::{
     FileRequest, FileResponse, ListRequest, ListResponse, Missing, Repository, SkippedFile,
 };
@@ -181,35 +181,55 @@ impl Root {
         branch: &str,
         request_id: &str,
     ) -> Result<FoundFile, CodedError> {
-        let deadline = Instant::now() + LISTING_TIMEOUT;
+        let request = FileRequest {
+            repo: repo.as_str().to_owned(),
+            path: path.to_owned(),
+            branch: branch.to_owned(),
+            request_id: request_id.to_owned(),
+            ..Default::default()
+        };
+        let any_version = VersionToken::new(self.sharding().generation);
+        match self.find_file(request, &any_version, Instant::now() + LISTING_TIMEOUT).await {
+            Ok(Some(file)) => Ok(file),
+            Ok(None) => Err(self.why_not_found(repo, path).await?),
+            Err((_, fault)) => Err(fault),
+        }
+    }
+
+    /// Requests a file from every shard. Fails if no shard has it and one did not respond.
+    pub(crate) async fn find_file(
+        &self,
+        request: FileRequest,
+        wait_for: &VersionToken,
+        deadline: Instant,
+    ) -> Result<Option<FoundFile>, (ShardId, CodedError)> {
         let mut asked: FuturesUnordered<_> = (0..self.sharding().shards)
             .map(|shard| {
-                let request = FileRequest {
-                    shard,
-                    repo: repo.as_str().to_owned(),
-                    path: path.to_owned(),
-                    branch: branch.to_owned(),
-                    request_id: request_id.to_owned(),
-                    readable: None,
-                };
-                self.file_of_shard(request, deadline)
+                let min_position = wait_for.positions.get(&ShardId(shard)).map_or(0, |it| it.0);
+                let request = FileRequest { shard, min_position, ..request.clone() };
+                async move { (ShardId(shard), self.file_of_shard(request, deadline).await) }
             })
             .collect();
         let mut unanswered = None;
-        while let Some(answer) = asked.next().await {
+        while let Some((shard, answer)) = asked.next().await {
             match answer {
                 Ok(mut file) if file.found => {
                     file.answer.iter_mut().for_each(|answer| self.conceal(answer));
-                    return Ok(file);
+                    return Ok(Some(file));
                 }
                 Ok(_) => {}
-                Err(fault) => unanswered = Some(fault),
+                Err(fault) => unanswered = Some((shard, fault)),
             }
         }
-        Err(unanswered.unwrap_or(self.why_not_found(repo, path).await?))
+        unanswered.map_or(Ok(None), Err)
     }
 
-    async fn why_not_found(&self, repo: &RepoName, path: &str) -> Result<CodedError, CodedError> {
+    /// Returns the error for a file that no shard has.
+    pub(crate) async fn why_not_found(
+        &self,
+        repo: &RepoName,
+        path: &str,
+    ) -> Result<CodedError, CodedError> {
         Ok(match self.repository(repo).await? {
             None => unknown_repository(repo),
             Some(_) => {

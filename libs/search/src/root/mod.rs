@@ -4,6 +4,7 @@ mod audit;
 pub(crate) mod branches;
 mod goto_location;
 mod hedged_call;
+mod history;
 mod imports;
 mod limits;
 mod listing;
@@ -14,19 +15,23 @@ mod paging;
 mod permission_check;
 mod plugins;
 mod request;
+mod revision;
 mod search_plugins;
 mod sets;
 mod shortlists;
 mod stale;
 mod stream;
 mod suggestions;
+mod trend;
 mod unordered;
 mod visibility;
 
 pub use audit::shard_coverage;
 pub use goto_location::is_same_file;
+pub use history::{History, Resolution, outdated_ingest};
 pub use limits::RequestLimits;
 pub use listing::{FoundFile, RepositoryPage, SkippedPage, unknown_repository};
+pub(crate) use navigate::ResolvedOptions;
 pub use navigate::{NameSearch, NavigateAnswer, NavigateOptions};
 pub use request::{request_id, within};
 pub use stale::describe_stale;
@@ -38,6 +43,7 @@ use crate::{
     grpc_error::{LeafError, is_request_error},
     hedge::{HedgeRule, RecentTimes},
     leaf::Admission,
+    navigation::Resolvers,
     peers::{Leaves, Peer, Peers, ShardReply, ShardSearch},
     query_log::{LoggedQuery, QueryLog},
     query_parsing,
@@ -81,6 +87,8 @@ pub struct RootParts {
     pub cluster: Option<Arc<ClusterView>>,
     /// The plugins, or `None` if this node runs none.
     pub plugins: Option<Plugins>,
+    /// The source of git history, or `None` if history is not enabled.
+    pub history: Option<Arc<dyn History>>,
 }
 
 /// Searches all shards, each on a node that has it open. Cheap to clone.
@@ -102,7 +110,9 @@ struct Inner {
     query_log: QueryLog,
     cluster: Option<Arc<ClusterView>>,
     imports: imports::ImportCache,
+    resolvers: Resolvers,
     plugins: Option<Plugins>,
+    history: Option<Arc<dyn History>>,
 }
 
 impl Root {
@@ -119,6 +129,7 @@ impl Root {
             query_log,
             cluster,
             plugins,
+            history,
         } = parts;
         let inner = Inner {
             limits: ClusterLimits { sharding, generations, requests: limits },
@@ -136,7 +147,9 @@ impl Root {
             query_log,
             cluster,
             imports: imports::ImportCache::default(),
+            resolvers: Resolvers::new(limits.max_queued),
             plugins,
+            history,
         };
         Self { inner: Arc::new(inner), visibility: Visibility::nothing() }
     }
@@ -159,6 +172,11 @@ impl Root {
     /// Returns the memory budget for unread responses.
     pub fn response_budget(&self) -> &Arc<ResponseBudget> {
         &self.inner.response_budget
+    }
+
+    /// Returns the state that all navigation requests share.
+    pub(crate) fn resolvers(&self) -> &Resolvers {
+        &self.inner.resolvers
     }
 
     /// Returns the query log.
@@ -194,7 +212,8 @@ impl Root {
             ..Default::default()
         };
         let (resolved, _permit) = self.admit(request).await?;
-        let answer = self.gather_files(&resolved, &self.inner.response_budget.reserve()).await?;
+        let reservation = self.inner.response_budget.reserve();
+        let (answer, _) = self.gather_files_or_revision(&resolved, &reservation).await?;
         Ok(SearchResponse { summary: answer.summary.map(|it| self.shown(it)), ..answer })
     }
 
@@ -288,7 +307,11 @@ impl Root {
         resolved: &ResolvedSearch,
         reservation: &Reservation,
     ) -> Result<SearchResponse, CodedError> {
-        let SearchResponse { files, summary } = self.gather_files(resolved, reservation).await?;
+        let (response, is_revision) = self.gather_files_or_revision(resolved, reservation).await?;
+        if is_revision {
+            return Ok(response); // suggestions are counted in the index, which lacks the revision
+        }
+        let SearchResponse { files, summary } = response;
         let mut summary = summary.unwrap_or_default();
         let of_rankers = std::mem::take(&mut summary.advice);
         let mut summary = self.advised(summary, resolved).await;
@@ -377,6 +400,8 @@ impl Root {
         if result.is_ok() {
             self.inner.times.lock().note(asked.elapsed());
         }
+        let result =
+            if resolved.scope.is_some() { revision::require_scope(result) } else { result };
         if rules.is_some() { owners::require_applied(result) } else { result }
     }
 

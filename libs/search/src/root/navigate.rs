@@ -72,13 +72,13 @@ impl NameSearch {
 }
 
 /// The options with their defaults filled in.
-struct ResolvedOptions {
+pub(crate) struct ResolvedOptions {
     started: Instant,
-    deadline: Instant,
-    limit: u32,
+    pub(crate) deadline: Instant,
+    pub(crate) limit: u32,
     offset: u32,
-    wait_for: VersionToken,
-    request_id: String,
+    pub(crate) wait_for: VersionToken,
+    pub(crate) request_id: String,
     /// The request's query, if it has been parsed.
     query: Option<Arc<Query>>,
 }
@@ -86,12 +86,12 @@ struct ResolvedOptions {
 impl ResolvedOptions {
     /// Returns the number of results to request from each shard. A single shard may supply the
     /// whole page.
-    fn shard_limit(&self) -> u32 {
+    pub(crate) fn shard_limit(&self) -> u32 {
         self.offset + self.limit
     }
 
     /// Returns the requested page of the sorted results, and whether more follow.
-    fn page<T>(&self, mut found: Vec<T>) -> (Vec<T>, bool) {
+    pub(crate) fn page<T>(&self, mut found: Vec<T>) -> (Vec<T>, bool) {
         let more = found.len() > self.shard_limit() as usize;
         found.truncate(self.shard_limit() as usize);
         found.drain(..found.len().min(self.offset as usize));
@@ -174,6 +174,9 @@ impl Root {
         options: &NavigateOptions,
     ) -> Result<NavigateAnswer<Symbol>, CodedError> {
         let NameSearch { mut question, mut query } = search;
+        if query.revision()?.is_some_and(|filter| filter.is_certain) {
+            super::revision::check_filters(&query)?;
+        }
         let repo = match question.repo.as_str() {
             "" => String::new(),
             name => format!(" repo:\"{}\"", name.replace('\\', "\\\\").replace('"', "\\\"")),
@@ -235,7 +238,10 @@ impl Root {
         Ok(NavigateAnswer { found, summary })
     }
 
-    fn resolve_options(&self, options: &NavigateOptions) -> Result<ResolvedOptions, CodedError> {
+    pub(crate) fn resolve_options(
+        &self,
+        options: &NavigateOptions,
+    ) -> Result<ResolvedOptions, CodedError> {
         let limits = self.limits();
         let refused = |field: &str, most: String| {
             let message = format!("`{field}` exceeds the maximum of {most}");

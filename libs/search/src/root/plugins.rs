@@ -34,6 +34,12 @@ impl Root {
         state.is_some_and(|it| it.of(World::Analyser).next().is_some())
     }
 
+    /// Checks whether filters may have redacted the indexed text. True while that is unknown.
+    pub(crate) fn has_filters(&self) -> bool {
+        let plugins = self.inner.plugins.as_ref();
+        plugins.is_some_and(|it| it.now_or_loading().is_none_or(|state| state.has_filters()))
+    }
+
     pub(super) fn plugins_for_search(&self, search: &ResolvedSearch) -> SearchPlugins {
         let Some(state) = self.inner.plugins.as_ref().and_then(Plugins::now_or_loading) else {
             return SearchPlugins::default();

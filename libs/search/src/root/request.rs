@@ -10,7 +10,11 @@ use super::{
 use crate::peers::Batcher;
 use ax_model::{Code, CodedError, Generation, ShardId, VersionToken};
 use ax_proto::search::{LeafRequest, SearchOptions, SearchRequest};
-use ax_query::{Atom, Count, Location, OutputOptions, Query, QuerySpan, Sort, Suggestion};
+use ax_query::{
+    Atom, Count, Location, OutputOptions, Query, QuerySpan, RevisionFilter, Select, Sort,
+    Suggestion,
+};
+use bytes::Bytes;
 use std::{
     sync::Arc,
     time::{Duration, Instant},
@@ -46,6 +50,10 @@ pub(super) struct ResolvedSearch {
     pub(super) plugins: SearchPlugins,
     /// The CODEOWNERS rules, or `None` if the query has no `owner:` filter.
     pub(super) owners: Option<SharedLookup>,
+    /// The branch filter, if it may name a commit, a tag or a date.
+    pub(super) revision: Option<Arc<RevisionFilter>>,
+    /// An encoded `FileScope`, if only the files that a revision shares with the index are searched.
+    pub(super) scope: Option<Bytes>,
     /// Positions to wait for.
     pub(super) wait_for: VersionToken,
     pub(super) request_id: String,
@@ -77,6 +85,8 @@ impl ResolvedSearch {
             asks_names: query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Sym { .. })),
             plugins: SearchPlugins::default(),
             owners: if query.owners().is_empty() { None } else { Some(SharedLookup::default()) },
+            revision: query.revision()?.map(Arc::new),
+            scope: None,
             query,
             text: request.query.into(),
             unexpanded: None,
@@ -108,13 +118,24 @@ impl ResolvedSearch {
             today: self.today,
             readable: None, // set by `Checked` on each call
             owners: None,   // set by `ask_shard`
+            scope: self.scope.clone(),
         }
     }
 
     /// Checks whether one shard's files may be streamed before the other shards have responded.
     pub(super) fn is_unordered(&self) -> bool {
         let is_bounded = self.options.max_lines > 0 || self.place.is_some();
-        self.options.all && self.sort == Sort::Relevance && !is_bounded
+        self.options.all && self.sort == Sort::Relevance && !is_bounded && !self.is_revision()
+    }
+
+    /// Checks whether the query names a revision that cannot be an indexed branch.
+    pub(super) fn is_revision(&self) -> bool {
+        self.revision.as_ref().is_some_and(|filter| filter.is_certain)
+    }
+
+    /// Checks whether the response lists groups instead of files.
+    pub(super) fn has_groups(&self) -> bool {
+        !matches!(self.query.shape.select, Select::Match | Select::File)
     }
 
     /// Returns the limits on the size of the response.

@@ -24,7 +24,7 @@ impl SearchPlugins {
     /// Returns a notice if the query uses tags or fields but no analyser is installed.
     pub(super) fn about_labels(&self) -> Option<Advice> {
         let text = "Tags and fields require an analyser plugin, and none is installed: see \
-                    docs/guides/plugins/README.md. Git tags are not indexed; use branch:NAME to search a branch.";
+                    docs/guides/plugins/README.md. To search a git tag, use rev:NAME.";
         (self.analysers == Some(0)).then(|| Advice { text: text.to_owned(), query: String::new() })
     }
 }

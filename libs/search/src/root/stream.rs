@@ -3,7 +3,7 @@
 //! Shards are searched while files are being sent, so a slow client neither delays a shard nor uses
 //! up the deadline. Unread results count against the [response budget](crate::response_budget).
 
-use super::{ResolvedSearch, Root, check_request_fault, search_span};
+use super::{ResolvedSearch, Root, check_request_fault, revision::Attempt, search_span};
 use crate::response_budget::{Reader, Reservation, cut_off};
 use ax_model::{CodedError, ShardId};
 use ax_proto::search::{FileMatch, SearchEvent, SearchRequest, Summary, search_event::Event};
@@ -139,9 +139,21 @@ impl Root {
                         let files = builder.add(shard, check_request_fault(result)?);
                         queue.push(shard, files)?;
                     }
-                    None => return Ok(self.advised(self.finish(builder, resolved)?, resolved).await),
+                    None => break,
                 },
                 () = queue.send_one(), if !queue.waiting.is_empty() => {}
+            }
+        }
+        let summary = self.finish(builder, resolved)?;
+        match self.try_revision(resolved, Some(&summary), &queue.reservation).await? {
+            Attempt::Searched(response) => {
+                queue.make_ready(response.files);
+                Ok(response.summary.unwrap_or_default())
+            }
+            Attempt::NoRevision(note) => {
+                let mut summary = self.advised(summary, resolved).await;
+                summary.advice.extend(note);
+                Ok(summary)
             }
         }
     }

@@ -161,6 +161,7 @@ fn root_with_shards(
     Root::new(RootParts {
         cluster: None,
         plugins: None,
+        history: None,
         query_log: QueryLog::default(),
         sharding: Sharding::first(num_shards),
         generations: GenerationWatch::fixed(Generations::first(num_shards)),

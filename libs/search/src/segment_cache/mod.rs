@@ -7,6 +7,8 @@ mod lru;
 mod on_demand;
 mod open_segment;
 mod partial;
+#[cfg(test)]
+mod tests;
 
 pub use error::CacheError;
 pub use open_segment::OpenSegment;

@@ -111,7 +111,7 @@ impl SegmentCache {
     }
 
     /// Returns the maximum size of the cache, given the space that is available on the disk now.
-    fn measure_limit(&self) -> u64 {
+    pub(super) fn measure_limit(&self) -> u64 {
         let ours = self.num_bytes() + self.state.lock().reserved_bytes;
         let available =
             super::directory::free_bytes(&self.dir).map(|free| free.saturating_add(ours));

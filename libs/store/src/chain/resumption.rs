@@ -35,7 +35,8 @@ impl Link {
 fn cut(entry: SegmentEntry, at: Offset) -> SegmentEntry {
     let OffsetRange { from, to } = entry.range;
     let range = OffsetRange { from: from.min(at), to: to.min(at) };
-    SegmentEntry { range, expunged_to: entry.expunged_to.min(at).max(range.to), ..entry }
+    let expunged_to = entry.expunged_to.min(at).max(range.to);
+    SegmentEntry { range, expunged_to, removed_to: entry.removed_to.min(at), ..entry }
 }
 
 pub(super) fn check(before: &Manifest, next: &Manifest) -> Result<(), BrokenChain> {

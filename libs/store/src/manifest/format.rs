@@ -3,12 +3,14 @@
 //! ```text
 //! object   := magic version length payload checksum
 //! magic    := "AXMF" | "AXQU" | "AXRE"  4 bytes: a manifest, a quarantined change, a record,
-//!           | "AXAR" | "AXSN"           a manifest archive, or a snapshot
+//!           | "AXAR" | "AXSN"           a manifest archive, a snapshot,
+//!           | "AXSU" | "AXSP"           a SCIP upload, or one of its parts
 //! version  := u32, little endian    1, or 2 for a manifest that references a compressed segment
 //! length   := u64, little endian    payload size in bytes
 //! payload  := protobuf              ax.manifest.v1.Manifest, ax.manifest.v1.Quarantined, or a
 //!                                   coordination record (empty if the record is deleted)
-//!           | zstd(protobuf)        ax.manifest.v1.Archive, or ax.cluster.v1.Snapshot
+//!           | zstd(protobuf)        ax.manifest.v1.Archive, ax.cluster.v1.Snapshot,
+//!                                   ax.scip.v1.Upload, or ax.scip.v1.Part
 //! checksum := BLAKE3 of all before  32 bytes
 //! ```
 //!
@@ -35,6 +37,8 @@ pub(crate) enum Kind {
     Record,
     Archive,
     Snapshot,
+    ScipUpload,
+    ScipPart,
 }
 
 impl Kind {
@@ -43,6 +47,7 @@ impl Kind {
         match self {
             Self::Manifest => 2,
             Self::Quarantined | Self::Record | Self::Archive | Self::Snapshot => 1,
+            Self::ScipUpload | Self::ScipPart => 1,
         }
     }
 
@@ -53,6 +58,8 @@ impl Kind {
             Self::Record => *b"AXRE",
             Self::Archive => *b"AXAR",
             Self::Snapshot => *b"AXSN",
+            Self::ScipUpload => *b"AXSU",
+            Self::ScipPart => *b"AXSP",
         }
     }
 }

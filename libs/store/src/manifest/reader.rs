@@ -74,8 +74,10 @@ fn segment_from_wire(wire: wire::SegmentEntry) -> Result<SegmentEntry, Malformed
         unparsed_bytes: wire.unparsed_bytes,
         range: range(wire.range_from, wire.range_to, "segments.range_to")?,
         expunged_to: Offset(wire.weeded_to.max(wire.range_to)),
+        removed_to: Offset(wire.removed_to),
         analysed: wire.analysed,
         is_provisional: wire.is_provisional,
+        rules: wire.rules,
     })
 }
 

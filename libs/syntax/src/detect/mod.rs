@@ -1,5 +1,6 @@
 //! Detects the language of a file.
 
+mod header;
 mod prefilter;
 
 use std::sync::LazyLock;
@@ -45,6 +46,10 @@ fn by_content(
     several: &[&'static Language],
     head: &str,
 ) -> Option<&'static Language> {
+    if extension == "h" {
+        let name = header::language(head);
+        return several.iter().find(|one| one.name == name).copied();
+    }
     let head = if prefilter::says_nothing(extension, head) { "" } else { head };
     let found = linguist::disambiguate(format!("x.{extension}"), head).ok()?;
     let [found] = &found[..] else { return None };

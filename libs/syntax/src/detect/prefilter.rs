@@ -1,5 +1,5 @@
 //! A fast prefilter for github-linguist's disambiguation regexes. Linguist tries them one at a time
-//! with backtracking, which takes a tenth of the build time for C code, yet most texts match none.
+//! with backtracking, which is slow, yet most texts match none.
 
 use linguist::definitions::HEURISTICS;
 use regex::Regex;

@@ -69,14 +69,19 @@ fn a_definition_ends_where_its_body_does() {
 }
 
 /// Dialects that are parsed by the grammar of another language, which has the sample.
-const DIALECTS: [&str; 8] = [
+const DIALECTS: [&str; 13] = [
     "Alpine Abuild",
     "Cython",
     "Gentoo Ebuild",
     "Gentoo Eclass",
     "Gradle Kotlin DSL",
+    "Objective-C++",
+    "PLSQL",
+    "PLpgSQL",
+    "SQLPL",
     "Snakemake",
     "Svelte",
+    "TSQL",
     "Vue",
 ];
 
@@ -118,10 +123,11 @@ fn too_big_is_given_up_unread() {
 
 #[test]
 fn too_slow_is_given_up_and_the_next_file_is_not_affected() {
-    let text = "typedef int (*f)(void);\n".repeat(100_000); // not plain, so that it is parsed
+    let text = "type f func(int) int\n".repeat(100_000);
+    let go = find_language("go").unwrap();
     let budget = Budget { timeout: Duration::from_millis(20), ..Budget::default() };
-    assert_eq!(definitions(c(), text.as_bytes(), &budget), Err(OutlineError::TooSlow));
-    let found = definitions(c(), b"int main(void) {}", &Budget::default()).unwrap();
+    assert_eq!(definitions(go, text.as_bytes(), &budget), Err(OutlineError::TooSlow));
+    let found = definitions(go, b"func main() {}", &Budget::default()).unwrap();
     assert_eq!(found.iter().map(line).collect::<Vec<_>>(), ["function main"]);
 }
 

@@ -2,4 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod definitions;
+mod forms;
+mod identifiers;
+mod recovery;
 mod rules;

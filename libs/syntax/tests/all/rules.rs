@@ -6,7 +6,7 @@ use std::{fs, path::Path};
 
 /// The version, and the checksum of everything that it depends on. If the checksum differs, take the new one and raise
 /// [`RULES_VERSION`]. Otherwise definitions of old segments would be copied that are not found any more.
-const KNOWN: (u32, u32) = (4, 2_729_408_675);
+const KNOWN: (u32, u32) = (5, 710_747_567);
 
 fn files(folder: &str) -> Vec<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);

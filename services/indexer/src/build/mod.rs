@@ -186,7 +186,11 @@ fn write(
     for planned in ops {
         apply(&mut builder, &planned.op, plan.is_importing && planned.is_import, fetched)?;
     }
-    Ok(builder.finish(plan.range, &path)?)
+    let mut built = builder.finish(plan.range, &path)?;
+    if ops.iter().any(|planned| matches!(planned.op, Op::DeleteRepository(_))) {
+        built.entry.removed_to = plan.range.to;
+    }
+    Ok(built)
 }
 
 fn apply(

@@ -43,8 +43,9 @@ pub(crate) async fn expunge(
         let job = Job { range, parse: false, analysers: None, keeps_provisional: false };
         let entry = rewriter.rewrite(segments, job, None, &manifest).await?;
         metrics::counter!("ax_indexer_weeded_docs_total").increment(dead[place - start]);
+        let SegmentEntry { analysed, removed_to, rules, .. } = all[place];
         entries[place - first] =
-            SegmentEntry { expunged_to: position, analysed: all[place].analysed, ..entry };
+            SegmentEntry { expunged_to: position, analysed, removed_to, rules, ..entry };
     }
     Ok(Merged { parts: ids(&all[first..=last]), entries })
 }

@@ -8,7 +8,13 @@ use ax_model::{
 /// Returns an entry for a segment of `num_bytes` with one document.
 pub(crate) fn entry(id: &str, num_bytes: u64) -> SegmentEntry {
     let segment = SegmentEntry::new(SegmentId(id.to_owned()), OffsetRange::default());
-    SegmentEntry { num_bytes, num_docs: 1, text_bytes: 1, ..segment }
+    SegmentEntry {
+        num_bytes,
+        num_docs: 1,
+        text_bytes: 1,
+        rules: ax_engine::RULES_VERSION,
+        ..segment
+    }
 }
 
 /// Returns a manifest that serves `segments`.

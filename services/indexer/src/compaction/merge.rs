@@ -1,7 +1,10 @@
 //! Merges adjacent segments, or rewrites one segment to add definitions and findings. The inputs
 //! are opened in the scratch directory, and the engine's output is uploaded.
 
-use super::Scratch;
+use super::{
+    Scratch,
+    rules::{has_older_rules, merged_rules},
+};
 use crate::{IndexerError, build::KnownSegments};
 use ax_engine::{Analysers, BuildOptions, BuiltSegment, KnownSegment, Segment, Snapshot};
 use ax_model::{Manifest, Offset, OffsetRange, SegmentEntry, SegmentId};
@@ -33,7 +36,7 @@ pub(crate) struct Rewriter {
 pub(crate) struct Job {
     /// The indices of the segments in the manifest's list. The range may hold just one.
     pub range: Range<usize>,
-    /// Whether to parse documents that are still unparsed.
+    /// Whether to parse documents that are still unparsed, or have definitions from older rules.
     pub parse: bool,
     /// The analysers to run on documents that they have not processed. If `None`, existing findings
     /// are copied.
@@ -102,6 +105,8 @@ pub(crate) async fn merge(
     }
     let parts = ids(&entries[range.clone()]);
     let expunged_to = expunged_together(&entries[range.clone()]);
+    let removed_to = entries[range.clone()].iter().map(|entry| entry.removed_to).max();
+    let rules = merged_rules(&entries[range.clone()], parse);
     let copied = analysers.is_none().then(|| analysed_together(&entries[range.clone()]));
     let keeps_provisional =
         keeps_provisional && entries[range.clone()].iter().any(|entry| entry.is_provisional);
@@ -110,26 +115,35 @@ pub(crate) async fn merge(
     let entry = rewriter.rewrite(segments, job, permit, &manifest).await?;
     let expunged_to = expunged_to.max(entry.range.to); // a merge expunges its own range fully
     let analysed = copied.unwrap_or(entry.analysed);
-    Ok(Merged { parts, entries: vec![SegmentEntry { expunged_to, analysed, ..entry }] })
+    let removed_to = removed_to.unwrap_or_default();
+    let rules = rules.max(entry.rules);
+    let entry = SegmentEntry { expunged_to, analysed, removed_to, rules, ..entry };
+    Ok(Merged { parts, entries: vec![entry] })
 }
 
-/// Returns the same segment with a new analyser stamp, if there is nothing to parse and the change
-/// of analysers affects none of its files.
+/// Returns the same segment with an updated analyser stamp and rules version, if there is nothing
+/// to parse and the analysers have processed all of its files.
 async fn unchanged(
     rewriter: &Rewriter,
     entries: &[SegmentEntry],
     job: &Job,
 ) -> Result<Option<Merged>, IndexerError> {
-    let ([entry], Some(analysers)) = (&entries[job.range.clone()], job.analysers.clone()) else {
-        return Ok(None);
-    };
+    let [entry] = &entries[job.range.clone()] else { return Ok(None) };
     if entry.is_provisional || job.parse && entry.num_unparsed > 0 {
         return Ok(None);
     }
-    let (segment, analysed) = (rewriter.open(entry).await?, analysers.stamp);
-    let is_analysed = blocking(move || segment.is_analysed_by(&analysers)).await?;
-    let entries = vec![SegmentEntry { analysed, ..entry.clone() }];
-    Ok(is_analysed.then(|| Merged { parts: ids(&entries), entries }))
+    let segment = rewriter.open(entry).await?;
+    let mut entry = SegmentEntry { rules: entry.rules.max(segment.rules()), ..entry.clone() };
+    if job.parse && has_older_rules(&entry) {
+        return Ok(None);
+    }
+    if let Some(analysers) = job.analysers.clone() {
+        entry.analysed = analysers.stamp;
+        if !blocking(move || segment.is_analysed_by(&analysers)).await? {
+            return Ok(None);
+        }
+    }
+    Ok(Some(Merged { parts: vec![entry.id.clone()], entries: vec![entry] }))
 }
 
 /// Returns the stamp of the analysers that have processed all of `parts`.

@@ -8,7 +8,8 @@
 //! | merge | segments chosen by the policy, without parsing them       | the segment that is being parsed       |
 //! | parse | the segment with the fewest unparsed bytes, newest on ties | segments in a running or upcoming merge |
 //!
-//! A segment that the current analysers have not processed is also due for a parse job.
+//! A segment that the current analysers have not processed is also due for a parse job. So is a
+//! segment with definitions from older rules ([`super::rules`]), but only if no other is due.
 //!
 //! Each kind of work also skips segments on which it recently failed ([`super::retry_backoff`]). A
 //! segment whose merge is backing off can be parsed in the meantime.

@@ -2,7 +2,7 @@
 //! notification (`hint` in the code) in the coordination store.
 
 use super::Worker;
-use crate::{IndexerError, status::report};
+use crate::{IndexerError, compaction, status::report};
 use ax_cluster::{Published, shard_key};
 use ax_model::now_ms;
 use ax_store::{Link, ShardStore};
@@ -38,6 +38,11 @@ impl Worker {
             causes: self.causes.list(),
             warning: self.warning(),
             damaged_segments: self.damaged.among(&link.manifest),
+            outdated_bytes: if self.config.symbols {
+                compaction::outdated_bytes(&link.manifest)
+            } else {
+                0
+            },
             ..report::hint(&link.manifest, lag)
         };
         report::set_gauges(&link.manifest);

@@ -1,5 +1,6 @@
 //! Tests of the indexer's public interface.
 
+mod extraction_rules;
 mod gauges;
 mod generations;
 mod imports;

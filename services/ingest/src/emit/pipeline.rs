@@ -4,6 +4,7 @@ use super::{
     append::{Appender, Outgoing},
     budget::{Budget, Reservation},
     contents::Contents,
+    feed::{NumPaths, feed},
     records::RecordMaker,
     version::{VersionMaker, Weight, weigh},
 };
@@ -13,7 +14,7 @@ use crate::{
     ports::BlobSink,
 };
 use ax_ingest_git::{
-    SourceError, notebook,
+    notebook,
     progress::Progress,
     source::directory::LiveFiles,
     state::Limits,
@@ -37,13 +38,8 @@ use tokio::sync::mpsc;
 
 /// Maximum directory depth. A path this deep would far exceed the key length limit.
 const MAX_DEPTH: usize = 4096;
-/// Number of paths that a reader takes at once. Locking per path would cost more than reading a
-/// small file.
-const CHUNK: usize = 32;
 /// Maximum memory for the paths passed to the filters in one call.
 const GROUP_BYTES: usize = 768 << 10;
-/// Minimum number of paths for which new content is emitted first, in a separate walk.
-const WORTH_TWO_WALKS: u64 = 200;
 
 /// The inputs of one emission: the trees to walk, and how to emit their differences.
 pub struct Job {
@@ -93,15 +89,6 @@ pub struct Counted {
     unreadable: Mutex<UnreadableFiles>,
 }
 
-/// Path counts for an emission.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct NumPaths {
-    /// Total number of paths.
-    pub all: u64,
-    /// Paths where content was added or removed. The other paths differ only in their branches.
-    pub news: u64,
-}
-
 impl Counted {
     /// Returns the change in the number of files, text bytes and skipped versions.
     pub fn deltas(&self) -> (i64, i64, i64) {
@@ -145,7 +132,8 @@ impl Job {
         walk_limits(&self.config, self.everything || self.sizes.is_some() || self.notebooks)
     }
 
-    fn walk(&self, visit: &mut dyn FnMut(PathChange) -> bool) -> Result<(), WalkError> {
+    /// Calls `visit` for each path to emit, until it returns false.
+    pub(super) fn walk(&self, visit: &mut dyn FnMut(PathChange) -> bool) -> Result<(), WalkError> {
         let repo = ax_ingest_git::source::thread_handle(&self.trees);
         walk(&OdbTrees(&repo), &self.roots, self.limits(), &mut |change| {
             !self.is_wanted(&repo, &change) || visit(change)
@@ -168,22 +156,6 @@ impl Job {
             size.is_ok_and(|size| (least + 1..=most).contains(&size))
         })
     }
-
-    /// Counts the paths to emit, and detects unreadable trees before anything is emitted. Reports
-    /// each path to `progress` as it is found. Blocking.
-    pub fn count(&self, progress: Option<&Progress>) -> Result<NumPaths, WalkError> {
-        let mut num_paths = NumPaths::default();
-        self.walk(&mut |change| {
-            if let Some(progress) = progress {
-                progress.begin();
-                progress.found(1);
-            }
-            num_paths.all += 1;
-            num_paths.news += u64::from(change.is_news);
-            !self.stop.load(Ordering::Relaxed)
-        })?;
-        Ok(num_paths)
-    }
 }
 
 /// Returns the limits for a walk.
@@ -198,7 +170,7 @@ pub async fn run(
     num_paths: NumPaths,
     appender: &mut Appender,
     budget: &Budget,
-    progress: &Progress,
+    progress: &Arc<Progress>,
 ) -> Result<Counted, IngestError> {
     let counted = Arc::new(Counted::default());
     let (paths_tx, paths) = sync_mpsc::sync_channel(4 * job.config.readers.max(1));
@@ -207,8 +179,8 @@ pub async fn run(
     // files.
     let (records_tx, records) = mpsc::channel(1024);
     let walker = try_blocking({
-        let job = job.clone();
-        move || feed(&job, num_paths, &paths_tx)
+        let (job, progress) = (job.clone(), progress.clone());
+        move || feed(&job, num_paths, &progress, &paths_tx)
     });
     let is_import = appender.has_backpressure(); // imports run at lower priority
     let readers: Vec<_> = (0..job.config.readers.max(1))
@@ -234,45 +206,6 @@ pub async fn run(
     }
     outcome?;
     Ok(Arc::into_inner(counted).unwrap_or_default())
-}
-
-/// Walks the trees once or twice, and passes the paths to the readers.
-fn feed(
-    job: &Job,
-    num_paths: NumPaths,
-    paths: &sync_mpsc::SyncSender<Vec<PathChange>>,
-) -> Result<(), IngestError> {
-    let is_mixed = num_paths.news > 0 && num_paths.news < num_paths.all;
-    if !is_mixed || num_paths.all < WORTH_TWO_WALKS {
-        return feed_those(job, &|_| true, paths);
-    }
-    feed_those(job, &|change| change.is_news, paths)?;
-    feed_those(job, &|change| !change.is_news, paths)
-}
-
-fn feed_those(
-    job: &Job,
-    wanted: &dyn Fn(&PathChange) -> bool,
-    paths: &sync_mpsc::SyncSender<Vec<PathChange>>,
-) -> Result<(), IngestError> {
-    let mut chunk = Vec::with_capacity(CHUNK);
-    let walked = job.walk(&mut |change| {
-        if !wanted(&change) {
-            return !job.stop.load(Ordering::Relaxed);
-        }
-        chunk.push(change);
-        let full = chunk.len() >= CHUNK;
-        let sent = !full || paths.send(std::mem::take(&mut chunk)).is_ok();
-        sent && !job.stop.load(Ordering::Relaxed)
-    });
-    match walked {
-        Ok(()) => {
-            let _ = paths.send(chunk); // on failure, the readers report the error
-            Ok(())
-        }
-        Err(WalkError::Stopped) => Ok(()), // reported by the readers or the caller
-        Err(error) => Err(IngestError::Source(SourceError::Corrupt(error.to_string()))),
-    }
 }
 
 /// Reads, decodes and encodes paths until none are left.

@@ -17,7 +17,7 @@ use tokio::sync::{Semaphore, SemaphorePermit, watch};
 
 /// Number of paths above which an emission needs a permit. Smaller emissions are exempt, so that a
 /// push never waits for another repository's initial import.
-const LARGE: u64 = 5_000;
+pub(super) const LARGE: u64 = 5_000;
 /// Maximum number of paths in a push that is exempt from backpressure.
 const SMALL: u64 = 200;
 /// Pushes get `1 / FOR_PUSHES` of the memory budget.

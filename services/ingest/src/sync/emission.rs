@@ -1,6 +1,7 @@
 //! Runs a planned emission and writes its checkpoint.
 
 use super::{
+    capacity::LARGE,
     control::Control,
     deps::Deps,
     incomplete,
@@ -17,7 +18,7 @@ use crate::{
 };
 use ax_ingest_git::{
     SourceError,
-    progress::{Phase, Progress},
+    progress::Phase,
     source::Snapshot,
     state::{RepositoryState, Totals},
     tree_diff::{OdbTrees, WalkError},
@@ -61,6 +62,8 @@ pub struct Emitted {
     pub state: RepositoryState,
     /// Whether every file could be read.
     pub is_whole: bool,
+    /// Revision of the checkpoint that records `state`.
+    pub revision: u64,
 }
 
 /// A planned emission with its branch history, job and path counts.
@@ -113,24 +116,38 @@ impl Emission<'_> {
         mark_pending(self.deps, self.name, &self.log_id, target, lost).await;
     }
 
-    /// Counts the paths to emit. If a previously emitted tree is missing, falls back to emitting
-    /// everything.
+    /// Counts enough paths to choose the resources for the emission. If the trees cannot be compared
+    /// with a previously emitted tree, falls back to emitting everything.
     async fn prepare(&self, step: plan::Emission) -> Result<Prepared, IngestError> {
         let history = self.history(&step).await?;
         let job = Arc::new(self.job(&step, &history));
-        match count(&job, &self.control.progress).await? {
-            Ok(num_paths) => Ok(Prepared { step, history, job, num_paths }),
-            Err(reason) => {
-                tracing::warn!(repo = %self.name, reason, "re-emitting the whole repository");
-                let step = plan::emit_everything(&self.known, &self.snapshot.target, now_ms());
-                let history = BranchHistory::rewritten(step.as_of);
-                let job = Arc::new(self.job(&step, &history));
-                self.control.progress.enter(Phase::Diffing, ""); // resets the count
-                let counted = count(&job, &self.control.progress).await?;
-                let num_paths = counted.map_err(SourceError::Corrupt)?;
-                Ok(Prepared { step, history, job, num_paths })
-            }
-        }
+        let reason = match self.count(&job).await? {
+            Ok(num_paths) => return Ok(Prepared { step, history, job, num_paths }),
+            Err(error @ WalkError::OldGone(_)) => error.to_string(),
+            // The oversized tree may be the target of an earlier attempt.
+            Err(error @ WalkError::TooLarge(_)) if self.is_retry() => error.to_string(),
+            Err(error) => return Err(walk_failure(error)),
+        };
+        let step = plan::emit_everything(&self.known, &self.snapshot.target, now_ms());
+        let history = BranchHistory::rewritten(step.as_of);
+        let job = Arc::new(self.job(&step, &history));
+        self.control.progress.enter(Phase::Diffing, ""); // resets the count
+        let num_paths = self.count(&job).await?.map_err(walk_failure)?;
+        tracing::warn!(repo = %self.name, reason, "re-emitting the whole repository");
+        Ok(Prepared { step, history, job, num_paths })
+    }
+
+    /// Checks whether an earlier emission is unfinished.
+    fn is_retry(&self) -> bool {
+        !self.known.pending.is_empty()
+    }
+
+    /// Counts a job's paths, up to the number that makes an emission large. A retry counts all
+    /// paths, so that a tree that cannot be walked does not emit its first paths on every attempt.
+    async fn count(&self, job: &Arc<Job>) -> Result<Result<NumPaths, WalkError>, IngestError> {
+        let max_paths = if self.is_retry() { u64::MAX } else { LARGE };
+        let (job, progress) = (job.clone(), self.control.progress.clone());
+        Ok(ax_telemetry::blocking(move || job.count(max_paths, Some(&*progress))).await?)
     }
 
     /// Returns the branch history after this emission. It is empty if everything is rewritten.
@@ -279,7 +296,7 @@ impl Emission<'_> {
         let done = checkpoint::complete(name, &self.log_id, target, found, reached, now_ms());
         // Write the checkpoint last, because later steps skip whatever it records as complete. The
         // compare-and-set fails if the checkpoint has changed since the intent was saved.
-        self.deps.records.save(self.sign(done), revision).await?;
+        let revision = self.deps.records.save(self.sign(done), revision).await?;
         progress.lacks(incomplete::describe(&self.snapshot, &unreadable));
         progress.enter(Phase::Done, &token.to_string());
         let report = SyncReport {
@@ -292,7 +309,7 @@ impl Emission<'_> {
             took: Duration::ZERO,
             traceparent: job.records.traceparents.first().cloned(),
         };
-        Ok(Emitted { report, state, is_whole })
+        Ok(Emitted { report, state, is_whole, revision })
     }
 
     /// Returns the files that are currently unreadable. All known files were retried, unless the
@@ -366,19 +383,11 @@ impl Emission<'_> {
     }
 }
 
-/// Counts a job's paths. The inner error means that a tree of an old state is missing.
-async fn count(
-    job: &Arc<Job>,
-    progress: &Arc<Progress>,
-) -> Result<Result<NumPaths, String>, IngestError> {
-    let (job, progress) = (job.clone(), progress.clone());
-    try_blocking(move || match job.count(Some(&*progress)) {
-        Ok(num_paths) => Ok(Ok(num_paths)),
-        Err(WalkError::OldGone(error)) => Ok(Err(error.to_string())),
-        Err(WalkError::Stopped) => Err(IngestError::Stopped),
-        Err(error) => Err(IngestError::Source(SourceError::Corrupt(error.to_string()))),
-    })
-    .await
+fn walk_failure(error: WalkError) -> IngestError {
+    match error {
+        WalkError::Stopped => IngestError::Stopped,
+        error => IngestError::Source(SourceError::Corrupt(error.to_string())),
+    }
 }
 
 fn add(base: Totals, counted: &Counted) -> Totals {

@@ -22,7 +22,7 @@ pub(super) struct LastSync {
     pub(super) state: RepositoryState,
     /// Version token of the last change.
     pub(super) version: String,
-    /// Revision of the checkpoint for this state. `None` after an emission, until it is read again.
+    /// Revision of the checkpoint for this state, or `None` if there is no checkpoint.
     pub(super) revision: Option<u64>,
     pub(super) fingerprint: Arc<Fingerprint>,
     /// When the state was last confirmed.

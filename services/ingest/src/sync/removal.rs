@@ -146,7 +146,7 @@ async fn delete_paths(
         stop: control.stop.clone(),
     });
     let counting = job.clone();
-    let num_paths = blocking(move || counting.count(None).ok()).await?;
+    let num_paths = blocking(move || counting.count(u64::MAX, None).ok()).await?;
     let Some(num_paths) = num_paths else { return Ok(0) }; // the trees are missing
     control.progress.expect(num_paths.all);
     let Control { capacity, progress, .. } = control;

@@ -18,6 +18,7 @@ use crate::{
 use ax_ingest_git::{
     SourceConfig, SourceError,
     progress::Phase,
+    source::tags,
     source::{
         GitRepo, Mirror, Snapshot, SnapshotOptions, Source, SourceLocation,
         directory::DirectorySource,
@@ -334,14 +335,14 @@ impl Worker {
         };
         let span = tracing::info_span!("append", otel.kind = "producer", repo = %self.name);
         let emitted = emission.run(step).instrument(span).await;
-        let Emitted { report, state, is_whole } =
+        let Emitted { report, state, is_whole, revision } =
             emitted.map_err(|error| incomplete::with_remedy(error, &repo))?;
         self.num_emissions += 1;
         if has_placeholders || self.num_emissions.is_multiple_of(COLLECT_EVERY) {
             self.collect_trees(&state).await;
         }
         match is_whole {
-            true => self.remember(state, report.token.to_string(), None),
+            true => self.remember(state, report.token.to_string(), Some(revision)),
             false => self.last_sync = None, // the next step retries the unreadable files
         }
         Ok(report)
@@ -417,7 +418,11 @@ impl Worker {
 }
 
 pub(super) fn source_config(config: &IngestConfig, registration: &Registration) -> SourceConfig {
-    SourceConfig { paths: registration.paths.clone().unwrap_or_default(), ..config.source_config() }
+    SourceConfig {
+        paths: registration.paths.clone().unwrap_or_default(),
+        has_tags: registration.branches.iter().any(|pattern| tags::is_pattern(pattern)),
+        ..config.source_config()
+    }
 }
 
 pub(super) fn snapshot_options<'a>(

@@ -70,10 +70,9 @@ async fn who_does_not_move_is_not_opened() {
         let report = worker.step(&fixture.deps, &fixture.config, &control).await;
         report.map(|report| report.outcome)
     };
-    assert_eq!(step().await.unwrap(), Outcome::Emitted);
     let folders = GitRepo::open(repo.path(), "repo").unwrap().folders().clone();
     eventually("its files are old enough to tell", async || folders.fingerprint().is_some()).await;
-    assert_eq!(step().await.unwrap(), Outcome::UpToDate);
+    assert_eq!(step().await.unwrap(), Outcome::Emitted);
 
     let [objects, hidden] = ["objects", "hidden"].map(|name| repo.path().join(".git").join(name));
     std::fs::rename(&objects, &hidden).unwrap();

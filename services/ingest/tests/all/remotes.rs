@@ -3,6 +3,7 @@
 use crate::support::{Fixture, Repo, stalling};
 use ax_harness::{GitHttps, Sshd};
 use ax_ingest::{IngestError, Outcome};
+use ax_ingest_git::source::Mirror;
 use ax_model::Code;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use std::{path::Path, time::Duration};
@@ -227,4 +228,33 @@ async fn many_fetches_by_one_worker() {
         worker.step(&fixture.deps, &fixture.config, &control).await.unwrap();
     }
     fixture.compare(&repo);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn fetch_succeeds_after_a_crash_left_lock_files() {
+    let repo = some_files();
+    repo.git(&["branch", "topic/old"]);
+    let sshd = Sshd::start().await.unwrap();
+    let source = sshd.url(sshd.port(), repo.path()).unwrap();
+    let mut fixture = Fixture::of(&source);
+    fixture.config.access.ssh_command = sshd.command();
+    fixture.check(&repo).await;
+
+    let mirror = Mirror::folder(&fixture.config.data_dir, &fixture.name(), &source);
+    let stale = [
+        "packed-refs.lock",
+        "HEAD.lock",
+        "refs/heads/main.lock",
+        "refs/heads/topic/old.lock",
+        "objects/pack/.tmpAbC123",
+    ]
+    .map(|name| mirror.join(name));
+    for path in &stale {
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, "partial").unwrap();
+    }
+    repo.write("a", "after the crash").commit("two");
+    repo.git(&["branch", "-q", "-D", "topic/old"]);
+    fixture.check(&repo).await;
+    assert!(stale.iter().all(|path| !path.exists()));
 }

@@ -2,6 +2,7 @@
 //! current.
 
 use crate::support::{Corpus, get, text};
+use ax_api::scip::UPLOAD_MEDIA_TYPE;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
@@ -87,6 +88,9 @@ fn describe_operation(operation: &Value) -> Vec<String> {
             || "Request body: `{}`.".to_owned(),
             |fields| format!("Request body:\n\n{fields}"),
         ));
+    }
+    if !operation["requestBody"]["content"][UPLOAD_MEDIA_TYPE].is_null() {
+        blocks.push(format!("Request body: `{UPLOAD_MEDIA_TYPE}`."));
     }
     let mut responses = entries(&operation["responses"]);
     responses.remove("default");

@@ -68,7 +68,7 @@ async fn any_host_is_taken_and_only_named_origins() {
     let tools = list(&closed, None).await.json()["result"]["tools"].clone();
     let read_only =
         tools.as_array().unwrap().iter().filter(|it| it["annotations"]["readOnlyHint"] == true);
-    assert_eq!(read_only.count(), 5);
+    assert_eq!(read_only.count(), 10);
     assert_eq!(
         list(&closed, Some("http://search.example.org")).await.status,
         StatusCode::FORBIDDEN
@@ -112,6 +112,13 @@ find_symbol {"name": "tota"} → No exact match
 find_symbol {"name": "total", "references": true} → 2 uses in 2 files; complete=yes
 find_symbol {"name": "total", "references": true, "repo": "many"} → 1 use in 1 file; complete=yes|# many
 find_symbol {"name": "nothing"} → try search_code
+resolve_symbol {"repo": "shop", "path": "src/cart.rs", "line": 1, "name": "total"} → 1 definition; complete=yes|# git.x/acme/shop|src/cart.rs:1-3 function total (resolved)
+resolve_symbol {"repo": "shop", "path": "src/cart.rs", "line": 1, "column": 4, "find": "references", "in_repo": "shop"} → 1 use in 1 file; complete=yes|# git.x/acme/shop|src/cart.rs (1 use, resolved)|1: fn total() {
+resolve_symbol {"repo": "shop", "path": "src/cart.rs", "line": 1, "name": "tot"} → line 1 does not contain `tot`|the line is: fn total() {
+resolve_symbol {"repo": "shop", "path": "src/cart.rs", "line": 1} → either `name` or `column` is required
+outline_file {"repo": "shop", "path": "./src/cart.rs"} → 1 definition; complete=yes|1-3 function total: fn total() {
+outline_file {"repo": "shop", "path": "long.txt"} → No outline, because the file's language has no grammar
+outline_file {"repo": "shop", "path": "dump.sql"} → has no indexed text: too-large
 list_files {"repo": "shop"} → 5 paths; complete=yes|a b/|dump.sql|long.txt|src/|wide.txt
 list_files {"repo": "shop", "glob": "*.py"} → no path matches `glob`
 list_files {"repo": "shop", "path": "lib"} → no such directory

@@ -103,9 +103,10 @@ async fn a_place_leads_to_its_definition_in_another_shard() {
         "acme/old:src/load.rs:1 function load",
         "acme/web:lib/load.js:1 function load",
     ];
-    assert_eq!(told(&answer["definitions"]), expected);
+    assert_eq!(told(&answer["definitions"]), expected[..2], "JavaScript is unrelated to Rust");
+    assert_eq!(answer["definitions"][1]["certainty"], "name");
     let by_blob = format!("/api/v1/definitions?{CALL}&blob={}", text(&place["blob"]));
-    assert_eq!(told(&get(&node, &by_blob).await.json()["definitions"]), expected);
+    assert_eq!(told(&get(&node, &by_blob).await.json()["definitions"]), expected[..2]);
     let in_script = get(&node, &format!("/api/v1/definitions?{CALL}&lang=js")).await.json();
     assert_eq!(told(&in_script["definitions"]), expected[2..]);
 }
@@ -113,7 +114,7 @@ async fn a_place_leads_to_its_definition_in_another_shard() {
 #[tokio::test]
 async fn references_leave_out_comments_and_strings_and_say_where_they_cannot() {
     let (_corpus, node) = three_repositories().await;
-    let answer = get(&node, &format!("/api/v1/references?{CALL}")).await.json();
+    let answer = get(&node, "/api/v1/references?symbol=load").await.json();
     let files: Vec<_> = answer["files"]
         .as_array()
         .unwrap()
@@ -128,16 +129,17 @@ async fn references_leave_out_comments_and_strings_and_say_where_they_cannot() {
         })
         .collect();
     let expected = [
+        "notes.txt text 1",
         "src/main.rs syntax 1",
         "src/store.rs syntax 1",
         "src/load.rs syntax 1",
-        "notes.txt text 1",
         "lib/load.js syntax 1",
     ];
     assert_eq!(files, expected);
+    let answer = get(&node, &format!("/api/v1/references?{CALL}")).await.json();
     assert_eq!(
         answer["files"][0]["occurrences"],
-        json!([{"line": 4, "col": 7, "end_col": 11, "text": "é.load(\"load\");", "definition": false}])
+        json!([{"line": 4, "col": 7, "end_col": 11, "text": "é.load(\"load\");", "definition": false, "certainty": "name"}])
     );
     assert_eq!(answer["files"][1]["occurrences"][0]["definition"], true);
     let by_name = get(&node, "/api/v1/references?symbol=load&lang=rust").await.json();
@@ -160,7 +162,7 @@ async fn pages_together_are_the_whole_answer() {
     ] {
         let whole = get(&node, &format!("/api/v1/{uri}")).await.json()[list].clone();
         let whole = whole.as_array().unwrap();
-        assert!(whole.len() >= 3, "{uri}");
+        assert!(whole.len() >= 2, "{uri}");
         for limit in [1, 2] {
             let mut found: Vec<Value> = Vec::new();
             loop {
@@ -217,6 +219,11 @@ async fn what_cannot_be_asked_is_refused_by_name() {
         ("definitions?repo=acme/gone&path=a&line=1&col=1".to_owned(), 404, "AX-A002", "repo"),
         (format!("references?{CALL}&symbol=x"), 400, "AX-A001", "symbol"),
         ("references?symbol=x&lang=rsut".to_owned(), 400, "AX-Q005", "lang"),
+        (format!("references?{CALL}&certainty=sure"), 400, "AX-Q005", "certainty"),
+        ("references?symbol=x&certainty=resolved".to_owned(), 400, "AX-A001", "certainty"),
+        ("hover?repo=acme/api&path=src/main.rs&line=4&col=1".to_owned(), 404, "AX-A013", "col"),
+        ("outline?repo=acme/api&path=gone.rs".to_owned(), 404, "AX-A003", "path"),
+        ("outline?repo=acme/api&path=src/main.rs&blob=00".to_owned(), 404, "AX-A003", "path"),
         ("references".to_owned(), 400, "AX-A001", "repo"),
         ("references?symbol=".to_owned(), 400, "AX-A001", "symbol"),
         ("references?symbol=x&lines=1001".to_owned(), 400, "AX-Q005", "lines"),
@@ -240,15 +247,100 @@ async fn another_node_is_asked_over_grpc_as_this_one_would_be() {
     let grpc = format!("http://{}", leaf.grpc_addr().unwrap());
     root.peers().set_members(vec![Peer { id: "leaf".into(), grpc, weight: 1, draining: false }]);
     let answer = get(&root, &format!("/api/v1/definitions?{CALL}")).await.json();
-    assert_eq!(told(&answer["definitions"]).len(), 3);
+    assert_eq!(told(&answer["definitions"]).len(), 2);
     let nodes: Vec<_> =
         answer["summary"]["shards"].as_array().unwrap().iter().map(|s| text(&s["node"])).collect();
     assert_eq!(nodes, ["leaf"; SHARDS as usize]);
     let uses = get(&root, &format!("/api/v1/references?{CALL}")).await.json();
-    assert_eq!(uses["files"].as_array().unwrap().len(), 5);
+    assert_eq!(uses["files"].as_array().unwrap().len(), 3);
     let fault = get(&root, "/api/v1/definitions?repo=acme/api&path=src/main.rs&line=4&col=1").await;
     assert_eq!((fault.status.as_u16(), text(&fault.json()["code"])), (404, "AX-A013"));
     let late = "/api/v1/symbols?q=load&wait_for=g1.3:99&timeout=3s";
     let fault = get(&root, late).await.json();
     assert_eq!(fault["code"], "AX-A007", "{fault}");
+}
+
+#[tokio::test]
+async fn references_beyond_the_budget_are_name_matches_and_are_reported() {
+    let corpus = Corpus::new();
+    let paths: Vec<String> = (0..420).map(|n| format!("user{n:03}.py")).collect();
+    let user = "from lib import load\nload()\n";
+    let mut files: Vec<_> = paths.iter().map(|path| ("r", path.as_str(), user)).collect();
+    files.push(("r", "lib.py", "def load():\n    pass\n"));
+    corpus.write(0, &files).await;
+    let node = corpus.node().await;
+    let ask = async |more: &str| {
+        let uri = format!("/api/v1/references?repo=r&path=lib.py&line=1&col=5&timeout=200s&{more}");
+        let answer = get(&node, &uri).await.json();
+        let files = answer["files"].as_array().unwrap();
+        let resolved = files.iter().filter(|it| it["occurrences"][0]["certainty"] == "resolved");
+        (
+            files.len(),
+            resolved.count(),
+            answer["limited"] == true,
+            answer["summary"]["more"] == true,
+        )
+    };
+    assert_eq!(ask("limit=10").await, (10, 10, false, true));
+    assert_eq!(ask("offset=390").await, (31, 10, true, false));
+    assert_eq!(ask("offset=390&certainty=resolved").await, (10, 10, true, false));
+}
+
+#[tokio::test]
+async fn related_language_is_found_behind_many_nearer_namesakes() {
+    let corpus = Corpus::new();
+    let paths: Vec<String> = (0..60).map(|n| format!("load{n}.py")).collect();
+    let mut files: Vec<_> =
+        paths.iter().map(|it| ("r", it.as_str(), "def load(): pass\n")).collect();
+    files.extend([("r", "a.ex", ":store.load()\n"), ("other", "store.erl", "load() -> ok.\n")]);
+    corpus.write(0, &files).await;
+    let uri = "/api/v1/definitions?repo=r&path=a.ex&line=1&col=8&limit=1";
+    let answer = get(&corpus.node().await, uri).await.json();
+    assert_eq!(told(&answer["definitions"]), ["other:store.erl:1 function load"]);
+}
+
+#[tokio::test]
+async fn version_that_is_not_indexed_gets_no_definition_in_an_unrelated_language() {
+    let (_corpus, node) = three_repositories().await;
+    let page = get(&node, &format!("/name?{CALL}&blob=00ff&symbol=load")).await.text;
+    assert!(page.contains("<b>2</b> definitions"), "{page}");
+    let page = get(&node, "/name?symbol=load").await.text;
+    assert!(page.contains("<b>3</b> definitions"), "{page}");
+}
+
+#[tokio::test]
+async fn unreadable_shard_is_reported_and_hides_no_library() {
+    let corpus = Corpus::new();
+    let app = "from vault import unlock\nunlock()\n";
+    corpus.write(0, &[("r", "app.py", app), ("r", "door.py", "def unlock(): pass\n")]).await;
+    corpus.write(2, &[("r", "vault.py", "def unlock(): pass\n")]).await;
+    for file in std::fs::read_dir(corpus.dir.path().join("store/g1/s00002/manifests")).unwrap() {
+        std::fs::write(file.unwrap().path(), b"no manifest").unwrap();
+    }
+    let node = QueryNode::start(corpus.config("solo"), corpus.deps()).await.unwrap();
+    let at = "repo=r&path=app.py&line=2&col=1";
+    for route in ["definitions", "references", "implementations", "hover"] {
+        let answer = get(&node, &format!("/api/v1/{route}?{at}")).await.json();
+        let missing = answer["summary"]["missing"].as_array().unwrap();
+        assert!(missing.iter().any(|it| it["shard"] == 2), "{route}: {answer}");
+        assert!(answer["summary"]["partial"] == true && answer["external"].is_null(), "{answer}");
+    }
+    for page in ["/name", "/part/hover"] {
+        let page = get(&node, &format!("{page}?{at}")).await.text;
+        assert!(page.contains("esults are incomplete"), "{page}");
+    }
+}
+
+#[tokio::test]
+async fn name_matches_in_the_qualifier_come_first() {
+    let corpus = Corpus::new();
+    let near = "impl Reader { fn new() {} }\nfn go() { KeyStore::new();\n key_store.new(); }\n";
+    let far = "impl<T> KeyStore<T> { fn new() {} }\n";
+    corpus.write(0, &[("r", "near.rs", near), ("other", "far.rs", far)]).await;
+    let node = corpus.node().await;
+    for at in ["line=2&col=21", "line=3&col=12"] {
+        let answer = get(&node, &format!("/api/v1/definitions?repo=r&path=near.rs&{at}")).await;
+        let found = told(&answer.json()["definitions"]);
+        assert_eq!(found, ["other:far.rs:1 method new", "r:near.rs:1 method new"], "{at}");
+    }
 }

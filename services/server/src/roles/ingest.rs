@@ -109,10 +109,16 @@ pub async fn run(started: Started) -> Result<(), CodedError> {
     let Some((connected, log)) = opened else { return Ok(()) };
     let Backends { cluster, store, .. } = connected;
     let plugins = plugins::start(&config, &store, &cluster, &[World::Filter]);
+    let history = super::history::routes(&config, &cluster, &plugins);
+    if !config.ingest.history_listen.is_empty() {
+        let serving = super::history::listen(&config, history.clone()).await?;
+        let serving = shutdown.clone().run_until_cancelled_owned(serving);
+        work.spawn(async { serving.await.unwrap_or_default() });
+    }
     let (handle, drain) =
         start(&config, true, (&cluster, &store, &plugins), &log, &mut work, &shutdown).await?;
     let routes = webhook_routes(&config, handle);
-    let _ = pushes.set(routes.merge(super::history::routes(&config, &cluster, &plugins))); // set only here
+    let _ = pushes.set(routes.merge(history)); // set only here
     while work.join_next().await.is_some() {}
     drain.confirm().await;
     Ok(())

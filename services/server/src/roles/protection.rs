@@ -20,18 +20,23 @@ pub fn admin_token(config: &Config) -> AdminToken {
 
 /// Loads the certificates for a query node's listeners.
 pub fn certificates(config: &Config) -> Result<Certificates, CodedError> {
-    let (cluster, query) = (&config.cluster, &config.query);
-    let files = |certificate: &str, key: &str| {
-        let is_set = !certificate.is_empty();
-        is_set.then(|| CertificateFiles { certificate: certificate.into(), key: key.into() })
-    };
-    let http = files(&query.certificate_file, &query.key_file);
+    let http = files(&config.query.certificate_file, &config.query.key_file);
     let http = http.map(ServerCertificates::open).transpose().map_err(|e| unusable("query", &e))?;
-    let peers = files(&cluster.certificate_file, &cluster.key_file)
+    Ok(Certificates { http, peers: peer_certificates(config)? })
+}
+
+/// Loads the certificates for mutual TLS with query nodes, if they are configured.
+pub fn peer_certificates(config: &Config) -> Result<Option<PeerCertificates>, CodedError> {
+    let cluster = &config.cluster;
+    files(&cluster.certificate_file, &cluster.key_file)
         .map(|files| PeerCertificates::open(cluster.ca_file.clone().into(), files))
         .transpose()
-        .map_err(|error| unusable("cluster", &error))?;
-    Ok(Certificates { http, peers })
+        .map_err(|error| unusable("cluster", &error))
+}
+
+fn files(certificate: &str, key: &str) -> Option<CertificateFiles> {
+    let is_set = !certificate.is_empty();
+    is_set.then(|| CertificateFiles { certificate: certificate.into(), key: key.into() })
 }
 
 fn unusable(section: &str, error: &TlsError) -> CodedError {

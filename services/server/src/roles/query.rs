@@ -17,7 +17,8 @@ use ax_coordination::Coordination;
 use ax_model::{CodedError, Generation};
 use ax_plugins::{Plugins, World};
 use ax_query_node::{Deps, QueryConfig, QueryNode, StartError, config::waiting_for};
-use ax_query_node_http::{KeepAlive, Shutdown, Timeouts, history::History};
+use ax_query_node_http::{KeepAlive, Shutdown, Timeouts};
+use ax_query_node_search::root::History;
 use ax_query_node_search::{
     query_log::QueryLogRules, result_cache::ResultRules, scrub::ScrubRules,
 };

@@ -1,6 +1,7 @@
 //! Compacts the embedded change stream by dropping changes that are superseded by a later change
-//! with the same key. Compaction stops at the position that each shard has published and that its
-//! rebuild has reached. With Kafka, the log cleaner does this instead.
+//! with the same key, or by the removal of their repository. Compaction stops at the position that
+//! each shard has published and that its rebuild has reached. With Kafka, the log cleaner does this
+//! instead.
 
 use ax_changes::{ChangeLog, embedded::EmbeddedLog};
 use ax_cluster::{Cluster, Generations, Published};
@@ -12,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 /// Interval between checks.
 const INTERVAL: Duration = Duration::from_secs(60);
 /// Compaction reads every key, so it waits until the stream has grown by a twentieth, but by no more
-/// than this number of records.
+/// than this number of records. The removal of a repository ends the wait.
 const MAX_NEW_RECORDS: u64 = 20_000;
 /// A partition that gains more records than this between two checks is busy, usually with an import.
 const BUSY_RECORDS: u64 = 1_000;
@@ -41,7 +42,12 @@ pub async fn run(
         let positions = positions.inspect_err(|error| tracing::warn!(%error, "compaction failed"));
         for (shard, upto) in positions.unwrap_or_default() {
             let before = done.get(&shard).copied().unwrap_or(0);
-            if !is_due(before, seen.insert(shard, upto).unwrap_or(upto), upto) {
+            let checked = seen.insert(shard, upto).unwrap_or(upto);
+            // If the log cannot be read, the compaction reports the error.
+            let has_deletion = async || {
+                log.has_uncompacted_deletion(ShardId(shard), Offset(upto)).await.unwrap_or(true)
+            };
+            if !is_due(before, checked, upto) && (is_busy(checked, upto) || !has_deletion().await) {
                 continue;
             }
             match log.compact(ShardId(shard), Offset(upto)).await {
@@ -62,7 +68,11 @@ pub async fn run(
 /// check and now. A busy partition must grow by half, or a long import would take quadratic time.
 fn is_due(compacted: u64, checked: u64, now: u64) -> bool {
     let usual = (compacted / 20).min(MAX_NEW_RECORDS);
-    now > compacted + if now > checked + BUSY_RECORDS { compacted / 2 } else { usual }
+    now > compacted + if is_busy(checked, now) { compacted / 2 } else { usual }
+}
+
+fn is_busy(checked: u64, now: u64) -> bool {
+    now > checked + BUSY_RECORDS
 }
 
 /// Returns, for each partition, the lowest compactable position among its shards in all generations

@@ -99,9 +99,8 @@ async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> 
     let listen_key = if args.listen.is_some() { LISTEN } else { "query.listen" };
     drop(roles::ops::bind(listen_key, &config.query.listen).await?);
     let shared = open_backends(&config).await?;
-    if args.demo {
-        args.repos.extend(demo::prepare(&config.cluster.data)?);
-    }
+    let samples = if args.demo { demo::prepare(&config.cluster.data)? } else { Vec::new() };
+    args.repos.extend(samples.iter().cloned());
     let mut work = JoinSet::new();
     start_coordinator(&config, &shared, &mut work, &shutdown);
     let plugins = roles::plugins::start(&config, &shared.store, &shared.cluster, &World::ALL);
@@ -135,6 +134,10 @@ async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> 
     )
     .await?;
     take_pushes(&config, pushes, &mut work, &shutdown).await?;
+    // The samples may be queued behind other repositories, which can take much longer.
+    if args.demo && args.repos == samples {
+        shutdown.run_until_cancelled(demo::wait_until_indexed(cluster, &query, &samples)).await;
+    }
     let program = std::env::args_os().next().unwrap_or_else(|| "ax".into());
     eprintln!("{}", banner::text(&config, &program.to_string_lossy()));
     let shown = tokio::spawn(progress::show(shared.cluster.clone(), shutdown.clone()));

@@ -47,8 +47,8 @@ run "each_role_has_its_own_rights" {
       query = {
         List   = [""]
         Read   = ["/*"]
-        Write  = ["/plugins/*", "/g*/s*/repairs/*"]
-        Delete = ["/g*/s*/quarantine/*"]
+        Write  = ["/plugins/*", "/g*/s*/repairs/*", "/scip/*"]
+        Delete = ["/g*/s*/quarantine/*", "/scip/*"]
       }
       ingest = {
         List   = [""]
@@ -65,10 +65,10 @@ run "each_role_has_its_own_rights" {
       coordinator = {
         List  = [""]
         Read  = ["/*"]
-        Write = ["/g*/s*/archive/*", "/g*/s*/boundary/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*", "/records/*", "/g*/s*/segments/*", "/snapshots/*"]
+        Write = ["/g*/s*/archive/*", "/g*/s*/boundary/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*", "/records/*", "/scip/*", "/g*/s*/segments/*", "/snapshots/*"]
         Delete = [
           "/g*/s*/archive/*", "/blobs/*", "/g*/s*/boundary/*", "/copies/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*",
-          "/g*/s*/quarantine/*", "/records/*", "/g*/s*/repairs/*", "/g*/s*/segments/*", "/snapshots/*",
+          "/g*/s*/quarantine/*", "/records/*", "/g*/s*/repairs/*", "/scip/*", "/g*/s*/segments/*", "/snapshots/*",
         ]
       }
     }

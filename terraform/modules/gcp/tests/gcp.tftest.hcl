@@ -45,7 +45,7 @@ run "each_role_has_its_own_rights" {
       )
       if contains(["query-delete", "ingest-create", "ingest-delete", "indexer-delete"], key)
       } == {
-      query-delete = "resource.name.extract('g{shard}/quarantine/') != ''"
+      query-delete = "resource.name.extract('g{shard}/quarantine/') != '' || resource.name.startsWith('scip/')"
       ingest-create = join(" || ", [
         for f in ["blobs", "copies", "probe", "records"] : "resource.name.startsWith('${f}/')"
       ])

@@ -49,7 +49,7 @@ async fn nothing_is_lost_and_no_query_fails_whoever_dies() {
 }
 
 /// Has query nodes speak mutual TLS.
-fn between_nodes(authority: &Authority) -> anyhow::Result<Vec<(&'static str, String)>> {
+pub fn between_nodes(authority: &Authority) -> anyhow::Result<Vec<(&'static str, String)>> {
     let Identity { certificate, key } = authority.sign("node", &["query.automatosx"])?;
     let files = [
         ("AX_CLUSTER__CA_FILE", authority.file()),

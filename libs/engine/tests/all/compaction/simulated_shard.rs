@@ -187,7 +187,7 @@ impl SimulatedShard {
             let num_bytes = entries[range.clone()].iter().map(|entry| entry.num_bytes).sum();
             return Some((Job::Merge(range), num_bytes));
         }
-        let due = plan_expunging(&entries, &self.policy);
+        let due = plan_expunging(&entries, &self.policy, Offset(u64::MAX));
         let num_bytes = due.iter().map(|place| entries[*place].num_bytes).max()?;
         Some((Job::Expunge { due, position: Offset(self.position) }, num_bytes))
     }

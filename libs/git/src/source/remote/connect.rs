@@ -85,7 +85,7 @@ impl From<gix::Error> for Failure {
     }
 }
 
-/// Fetches all branches of `url` into `repo`.
+/// Fetches all branches of `url` into `repo`, and the tags of a registered source.
 pub fn receive(
     repo: &gix::Repository,
     url: &gix::Url,
@@ -127,10 +127,12 @@ fn receive_from(
         })?,
         (own, _) => own,
     };
+    // Searches and history accept any tag as a revision, but not the tags of a submodule.
+    let tags = wanted.is_registered.then_some("+refs/tags/*:refs/tags/*");
     let remote = repo
         .remote_at(url.clone())?
         .with_fetch_tags(Tags::None)
-        .with_refspecs(["+refs/heads/*:refs/heads/*"], Direction::Fetch)?;
+        .with_refspecs(["+refs/heads/*:refs/heads/*"].into_iter().chain(tags), Direction::Fetch)?;
     // The git configuration can rewrite the URL, including its scheme.
     let (real, version) = remote.sanitized_url_and_version(Direction::Fetch)?;
     let connection =

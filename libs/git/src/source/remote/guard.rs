@@ -1,5 +1,5 @@
-//! Decides when a fetch needs confirmation from the code host: when the branches have changed, and
-//! when the host starts to require credentials.
+//! Decides when a fetch needs confirmation from the code host: when the branches or tags have changed,
+//! and when the host starts to require credentials.
 //!
 //! The check runs after the remote has advertised its branches, and before any object is requested.
 //! Objects are requested by hash, so the mirror only receives commits that the remote had before
@@ -45,7 +45,7 @@ impl<'a> FetchGuard<'a> {
 
     /// Returns an error with the reason if the advertised branches must not be fetched.
     pub fn check(&self, mirror: &gix::Repository, advertised: &[Ref]) -> Result<(), String> {
-        let has_changed = local_branches(mirror) != Some(remote_branches(advertised));
+        let has_changed = local_refs(mirror) != Some(remote_refs(advertised));
         let is_public = self.is_anonymous && !self.needs_credentials.load(Ordering::Relaxed);
         if has_changed && !is_public || self.lost_anonymous_access() {
             self.connection.confirm(self.lost_anonymous_access())?;
@@ -82,21 +82,21 @@ impl<'a> FetchGuard<'a> {
     }
 }
 
-fn remote_branches(advertised: &[Ref]) -> BTreeMap<BString, ObjectId> {
-    let branches = advertised.iter().filter_map(|reference| {
+fn remote_refs(advertised: &[Ref]) -> BTreeMap<BString, ObjectId> {
+    let refs = advertised.iter().filter_map(|reference| {
         let (name, target, _) = reference.unpack();
-        let target = target.filter(|_| name.starts_with(b"refs/heads/"))?;
-        Some((name.to_owned(), target.to_owned()))
+        let is_fetched = name.starts_with(b"refs/heads/") || name.starts_with(b"refs/tags/");
+        Some((name.to_owned(), target.filter(|_| is_fetched)?.to_owned()))
     });
-    branches.collect()
+    refs.collect()
 }
 
-/// Returns the mirror's branches, or `None` if they cannot be read.
-fn local_branches(mirror: &gix::Repository) -> Option<BTreeMap<BString, ObjectId>> {
+/// Returns the mirror's branches and tags, or `None` if they cannot be read.
+fn local_refs(mirror: &gix::Repository) -> Option<BTreeMap<BString, ObjectId>> {
     let references = mirror.references().ok()?;
-    let branches = references.local_branches().ok()?.map(|branch| {
-        let branch = branch.ok()?;
-        Some((branch.name().as_bstr().to_owned(), branch.try_id()?.detach()))
+    let refs = references.local_branches().ok()?.chain(references.tags().ok()?).map(|reference| {
+        let reference = reference.ok()?;
+        Some((reference.name().as_bstr().to_owned(), reference.try_id()?.detach()))
     });
-    branches.collect()
+    refs.collect()
 }

@@ -3,6 +3,7 @@
 use super::{
     Access,
     connect::{self, Failure, Received, Wanted},
+    fetch_lock::FetchLock,
 };
 use crate::{SourceError, error::explain, source::tree_store::init_bare};
 use ax_model::{ContentHash, RepoName, without_secrets};
@@ -21,8 +22,8 @@ use std::{
     sync::{Arc, atomic::AtomicBool},
 };
 
-/// A remote and its mirror. The next fetch recovers from a crash, because git writes objects before
-/// refs.
+/// A remote and its mirror. The next fetch recovers from a crash: git writes objects before refs,
+/// and a fetch first deletes stale lock files.
 pub struct Mirror {
     path: PathBuf,
     url: Box<gix::Url>,
@@ -43,7 +44,7 @@ impl Mirror {
     ) -> Result<Self, SourceError> {
         let path = Self::folder(data_dir, name, source);
         if !path.join("HEAD").is_file() {
-            init(&path, gix::hash::Kind::Sha1)?; // recreated if the remote uses another hash
+            init_bare(&path, gix::hash::Kind::Sha1)?; // recreated if the remote uses another hash
         }
         let wanted = Wanted { is_registered: true, ..Wanted::default() };
         Ok(Self { path, url, shown: without_secrets(source), wanted })
@@ -73,15 +74,17 @@ impl Mirror {
         &self.path
     }
 
-    /// Fetches all branches, prunes deleted ones, and updates `HEAD` to match the remote. Never
+    /// Fetches all branches and tags, prunes deleted ones, and updates `HEAD` to match the remote. Never
     /// prompts on the terminal. Returns true if the mirror was recreated because the remote uses a
     /// different hash algorithm, in which case the caller must reopen it. Blocking.
     pub fn fetch(&self, access: &Access, stop: &Arc<AtomicBool>) -> Result<bool, SourceError> {
         let wanted = self.wanted;
+        let mut _lock = self.lock()?;
         let mut repo = self.open_for_network()?;
         let mut received = self.receive(&repo, access, wanted, stop)?;
         let is_new = if let Received::OtherNames(hash) = received {
-            init(&self.path, hash)?;
+            init_bare(&self.path, hash)?;
+            _lock = self.lock()?; // the directory was replaced
             repo = self.open_for_network()?;
             received = self.receive(&repo, access, wanted, stop)?;
             true
@@ -105,12 +108,22 @@ impl Mirror {
         stop: &Arc<AtomicBool>,
     ) -> Result<(), SourceError> {
         self.fetch(access, stop)?;
+        let _lock = self.lock()?;
         let repo = self.open_for_network()?;
         if commit.kind() != repo.object_hash() || repo.find_header(commit).is_ok() {
             return Ok(());
         }
         let wanted = Wanted { commit: Some(commit), ..self.wanted };
         self.receive(&repo, access, wanted, stop).map(drop)
+    }
+
+    fn lock(&self) -> Result<FetchLock, SourceError> {
+        let lock = FetchLock::acquire(&self.path)
+            .map_err(|error| SourceError::Disk(format!("{}: {error}", self.path.display())))?;
+        lock.ok_or_else(|| SourceError::Unreachable {
+            url: self.shown.clone(),
+            reason: "the previous fetch is still running".to_owned(),
+        })
     }
 
     fn receive(
@@ -147,29 +160,14 @@ impl Mirror {
     }
 }
 
-/// Creates a mirror in a temporary directory and renames it, so a crash cannot leave a partial
-/// mirror.
-fn init(path: &Path, hash: gix::hash::Kind) -> Result<(), SourceError> {
-    let disk = |error: std::io::Error| SourceError::Disk(format!("{}: {error}", path.display()));
-    let fresh = path.with_extension("new");
-    if fresh.exists() {
-        std::fs::remove_dir_all(&fresh).map_err(disk)?;
-    }
-    std::fs::create_dir_all(&fresh).map_err(disk)?;
-    init_bare(&fresh, hash)?;
-    if path.exists() {
-        std::fs::remove_dir_all(path).map_err(disk)?;
-    }
-    std::fs::rename(&fresh, path).map_err(disk)
-}
-
-/// Prunes branches that the remote no longer has, and updates `HEAD` to match the remote.
+/// Prunes branches and tags that the remote no longer has, and updates `HEAD` to match the remote.
 fn follow(repo: &gix::Repository, remote_refs: &[Ref]) -> gix::Result<()> {
     let there: BTreeSet<BString> =
         remote_refs.iter().map(|known| known.unpack().0.to_owned()).collect();
     let mut edits = Vec::new();
-    for branch in repo.references()?.local_branches()? {
-        let name = branch?.name().to_owned();
+    let references = repo.references()?;
+    for reference in references.local_branches()?.chain(references.tags()?) {
+        let name = reference?.name().to_owned();
         if !there.contains(name.as_bstr()) {
             edits.push(RefEdit::new(name, delete()));
         }

@@ -8,6 +8,7 @@
 mod account;
 mod connect;
 mod credentials;
+mod fetch_lock;
 mod guard;
 mod http_config;
 mod https;

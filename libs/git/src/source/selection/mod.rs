@@ -10,9 +10,11 @@
 
 mod notes;
 mod prune;
+mod revisions;
 
 pub(super) use notes::Notes;
 pub(super) use prune::{has_ignore_file, prune};
+pub use revisions::PathSelection;
 
 use ax_model::decode_saved_text;
 use ax_proto::cluster::PathRules;

@@ -129,7 +129,7 @@ impl Pruner<'_> {
     }
 }
 
-fn ignore_file(repo: &gix::Repository, root: ObjectId) -> Option<ObjectId> {
+pub(super) fn ignore_file(repo: &gix::Repository, root: ObjectId) -> Option<ObjectId> {
     let entries = OdbTrees(repo).tree(root).ok()?;
     let entry = entries.into_iter().find(|entry| entry.name == IGNORE_FILE)?;
     matches!(entry.mode, TreeMode::File(FileKind::Regular | FileKind::Executable))
@@ -138,7 +138,7 @@ fn ignore_file(repo: &gix::Repository, root: ObjectId) -> Option<ObjectId> {
 
 /// Reads an ignore file. A failure stops the import, because the excluded files would otherwise
 /// become searchable.
-fn read_patterns(repo: &gix::Repository, id: ObjectId) -> Result<Patterns, SourceError> {
+pub(super) fn read_patterns(repo: &gix::Repository, id: ObjectId) -> Result<Patterns, SourceError> {
     if repo.find_header(id).is_ok_and(|header| header.size() > MAX_IGNORE_BYTES) {
         return Err(SourceError::Corrupt(format!("{IGNORE_FILE} is larger than 1 MiB")));
     }

@@ -5,7 +5,7 @@
 //! 2. [`stream`] replaces the remaining records that contain the content, and compacts the stream.
 //! 3. [`segments`] makes the indexers rewrite the live segments, and deletes all other segments
 //!    that contain the content.
-//! 4. Quarantined changes and large texts are deleted from the store.
+//! 4. Quarantined changes, [`scip`] uploads and large texts are deleted from the store.
 //! 5. [`processes`] makes every process clean its disk.
 //!
 //! A purge has no state of its own. Each step inspects the current data, so the next leader or the
@@ -15,6 +15,7 @@ mod contents;
 mod processes;
 mod registration;
 mod report;
+mod scip;
 mod segments;
 mod stream;
 mod target;
@@ -102,6 +103,7 @@ impl Run<'_> {
         self.learn_from_segments().await?;
         self.survey_stream().await?;
         self.survey_segments().await?;
+        self.clean_scip().await?;
         self.clean_quarantine().await
     }
 
@@ -114,6 +116,7 @@ impl Run<'_> {
         self.target.is_final = true;
         let ends = self.erase_records().await?;
         let segments = self.erase_segments(&ends).await?;
+        self.clean_scip().await?;
         self.clean_quarantine().await?;
         self.progress.begin("deleting the stored contents of large files", 0);
         let swept = blobs::sweep_now(self.store(), self.jobs.partitions, open).await?;

@@ -79,6 +79,11 @@ impl Target {
             || self.has_blob(blob)
     }
 
+    /// Checks whether a file is at a purged path or has a purged blob, whose id is in hex.
+    pub fn includes(&self, path: &str, blob: &str) -> bool {
+        self.blobs.contains(blob) || self.found.keys().any(|target| is_within(path, target))
+    }
+
     pub fn has_blob(&self, blob: &BlobId) -> bool {
         !self.blobs.is_empty() && self.blobs.contains(&blob.to_string())
     }

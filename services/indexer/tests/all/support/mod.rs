@@ -36,6 +36,8 @@ pub struct Fixture {
     pub max_batch_records: usize,
     /// When segments are merged and expunged.
     pub merge: MergePolicy,
+    /// Whether definitions are extracted.
+    pub symbols: bool,
     /// Parsing that takes longer is left for later.
     pub symbols_within: Duration,
     /// Permits to parse what was left.
@@ -94,6 +96,7 @@ impl Fixture {
             sound,
             max_batch_records: 50_000,
             merge: MergePolicy::default(),
+            symbols: true,
             symbols_within: Duration::from_secs(20),
             parsing: Arc::new(Semaphore::new(1)),
             health: Health::default(),
@@ -121,6 +124,7 @@ impl Fixture {
         let config = IndexerConfig {
             max_batch_records: self.max_batch_records,
             merge: self.merge.clone(),
+            symbols: self.symbols,
             symbols_within: self.symbols_within,
             parsing: Arc::clone(&self.parsing),
             health: self.health.clone(),

@@ -74,6 +74,12 @@ impl Side {
             [of("a"), of("b")] == if has_two_nodes { [2, 2] } else { [4, 0] }
         };
         eventually("all nodes answer", is_placed).await;
+        for upload in site.corpus.store.scip().uploads().await.unwrap().into_values().flatten() {
+            let line = format!("/api/v1/scip/uploads?repo={}", upload.repo);
+            let is_listed =
+                || async { ask(&node, ADMIN, &line, &Value::Null).await.text.contains(&upload.id) };
+            eventually("the SCIP upload is loaded", is_listed).await;
+        }
         Self { node, other, site }
     }
 

@@ -8,12 +8,18 @@ use ax_model::{BranchHead, Code, CodedError, SkipReason};
 use ax_proto::{
     access::Grant,
     connections::ConnectionState,
-    search::{HistoryRequest, HistoryResponse},
+    scip::Upload,
+    search::{Commit, Diff, FileMatch, HistoryRequest, HistoryResponse, Scan, Trend, TrendPoint},
+};
+use ax_scip::{
+    Converter,
+    sample::{self, SampleFile},
 };
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rand::{Rng as _, seq::IndexedRandom as _};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 const WORDS: [&str; 12] = [
     "lock", "spin", "open", "file", "read", "parse", "config", "token", "queue", "retry", "cache",
@@ -174,6 +180,8 @@ impl Dice {
             " case:yes",
             " branch:main",
             " branch:SECRET",
+            " rev:main~1",
+            " rev:v1.0",
             " repo:OF",
             " -repo:OF",
             " repo:SECRET",
@@ -196,6 +204,12 @@ impl Dice {
                 ("read_file", json!({"repo": part, "path": path})),
                 ("find_symbol", json!({"name": name})),
                 ("find_symbol", json!({"name": word, "references": true})),
+                ("resolve_symbol", json!({"repo": part, "path": path, "line": 1, "column": 5})),
+                ("resolve_symbol", json!({"repo": repo.name, "path": path, "line": 1, "column": 5, "find": "references"})),
+                ("outline_file", json!({"repo": part, "path": path})),
+                ("list_commits", json!({"repo": part})),
+                ("read_diff", json!({"repo": part})),
+                ("blame_file", json!({"repo": part, "path": path})),
                 ("list_files", json!({"repo": part})),
                 ("list_repos", json!({"query": ""})),
             ]);
@@ -223,12 +237,18 @@ impl Dice {
             "/api/v1/definitions?repo=REPO&path=PATH&line=1&col=5",
             "/api/v1/references?repo=REPO&path=PATH&line=1&col=5&limit=5",
             "/api/v1/references?symbol=NAME",
+            "/api/v1/references?symbol=WORD&in_repo=REPO",
+            "/api/v1/references?repo=REPO&path=PATH&line=1&col=5&certainty=resolved",
+            "/api/v1/implementations?repo=REPO&path=PATH&line=1&col=5",
+            "/api/v1/hover?repo=REPO&path=PATH&line=2&col=5",
+            "/api/v1/outline?repo=REPO&path=PATH",
             "/api/v1/file?repo=REPO&path=PATH",
             "/api/v1/file?repo=REPO&path=PATH&raw",
             "/api/v1/repos",
             "/api/v1/repos?limit=1&after=REPO",
             "/api/v1/repos/REPO",
             "/api/v1/repos/REPO/skipped",
+            "/api/v1/scip/uploads?repo=REPO",
             "/api/v1/me",
             "/api/v1/status",
             "DELETE /api/v1/repos/REPO",
@@ -244,7 +264,17 @@ impl Dice {
             "/file/image?repo=REPO&path=PATH",
             "/tree?repo=REPO",
             "/log?repo=REPO&path=PATH",
+            "/log?repo=REPO",
+            "/commit?repo=REPO&rev=abcdef1",
+            "/compare?repo=REPO&base=HEAD~",
+            "/trend?q=QUERY&since=2026-01-01&until=2026-01-02",
+            "/api/v1/trend?q=QUERY&since=2026-01-01&until=2026-01-02",
+            "/api/v1/commits?repo=REPO",
+            "/api/v1/diff?repo=REPO",
+            "/api/v1/blame?repo=REPO&path=PATH",
+            "/api/v1/file?repo=REPO&path=PATH&rev=HEAD~",
             "/part/lines?repo=REPO&path=PATH&q=WORD",
+            "/part/hover?repo=REPO&path=PATH&line=2&col=5",
             "/part/facets?q=QUERY",
             "/part/suggestions?q=repo:PART",
             "/part/suggestions?q=WORD",
@@ -339,6 +369,7 @@ pub async fn site_of(repos: &[&Repo]) -> Site {
             ..Default::default()
         })
         .await;
+        upload_scip(&site, repo).await;
         let phase = if repo.files.is_empty() { "emitting" } else { "done" }.into();
         let version = format!("g1.{}:{}", home(repo), usize::from(!repo.files.is_empty()));
         site.put(&IngestProgress { name, phase, version, ..Default::default() }).await;
@@ -354,13 +385,49 @@ pub async fn site_of(repos: &[&Repo]) -> Site {
     site
 }
 
+/// Gives every other repository a SCIP upload. All use one package, so that they refer to each other.
+async fn upload_scip(site: &Site, repo: &Repo) {
+    let texts: BTreeMap<_, _> = repo.files.iter().map(|(.., path, text)| (path, text)).collect();
+    let (mut blobs, mut files) = (Vec::new(), Vec::new());
+    for (path, text) in texts.into_iter().filter_map(|(path, text)| Some((path, text.as_ref()?))) {
+        let words = text.lines().next().unwrap().split([' ', '(', ')', '{', '}', ':']);
+        let mut names = words.filter(|word| !matches!(*word, "" | "fn" | "def"));
+        let symbol = |name: &str| format!("sample npm shared 1 {name}().");
+        let first = names.next().unwrap();
+        let file = SampleFile::new(path, text).defines(1, first, &symbol(first));
+        files.push(names.fold(file, |file, name| file.uses(1, name, &symbol(name))));
+        blobs.push((path.as_str(), doc(Ok(text)).version.blob.to_string()));
+    }
+    if files.is_empty() || repo.number % 2 == 1 {
+        return;
+    }
+    let blobs: Vec<_> = blobs.iter().map(|(path, blob)| (*path, blob.as_str())).collect();
+    let upload = Upload { id: repo.secret.clone(), repo: repo.name.clone(), ..Default::default() };
+    let mut converter = Converter::new(upload, Default::default());
+    let parts = converter.push(&sample::body(&blobs, &sample::encode("sample", files))).unwrap();
+    let ((upload, rest), scip) = (converter.finish().unwrap(), site.corpus.store.scip());
+    for (number, part) in (0..).zip(parts.into_iter().chain(rest)) {
+        scip.put_part(&(&upload).into(), number, part).await.unwrap();
+    }
+    scip.publish(&upload).await.unwrap();
+}
+
 /// Stands in for ingest, which has the past of these repositories and asks nobody who they are.
 pub struct Past(pub Vec<String>);
 
 #[async_trait::async_trait]
-impl ax_query_node_http::history::History for Past {
+impl ax_query_node_search::root::History for Past {
     async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
+        let commit =
+            Commit { id: "01d".into(), subject: request.repo.clone(), ..Default::default() };
+        let file =
+            FileMatch { repo: request.repo.clone(), path: "old".into(), ..Default::default() };
+        let point = TrendPoint { commit: "01d".into(), num_files: 1, num_lines: 1 };
         let answer = HistoryResponse {
+            scan: Some(Scan { files: vec![file], ..Default::default() }),
+            trend: Some(Trend { points: vec![point], ..Default::default() }),
+            commits: vec![commit.clone()],
+            diff: Some(Diff { commit: Some(commit), ..Default::default() }),
             text: request.repo.clone().into(),
             blob: "01d".into(),
             ..Default::default()

@@ -4,6 +4,9 @@
 //! them. The `git` program is not used, because the container image does not have it.
 
 mod history;
+mod ready;
+
+pub use ready::wait_until_indexed;
 
 use ax_model::{Code, CodedError};
 use gix::{ObjectId, actor::Signature, objs::tree::EntryKind};

@@ -24,6 +24,9 @@ async fn sessions_and_links_outlive_nodes() {
         Cluster::start("clients", Settings { variables, ..Settings::default() }).await.unwrap();
     let repo = GitRepo::init(cluster.repos().join("shop"), "shop").await.unwrap();
     (0..30).for_each(|n| repo.write(&format!("f{n}.txt"), "needle\n").unwrap());
+    repo.write("removed.txt", "needle\n").unwrap();
+    repo.commit("root").await.unwrap();
+    repo.remove("removed.txt").unwrap();
     repo.commit("first").await.unwrap();
     let front = cluster.front().unwrap();
     let register =
@@ -37,9 +40,12 @@ async fn sessions_and_links_outlive_nodes() {
         .unwrap();
     for node in ["query-1", "query-2"] {
         cluster.api(node).unwrap().wait_for_count("needle", 30, WITHIN).await.unwrap();
+        // Ingest scans the removed file, and the leaves of both nodes search the others.
+        cluster.api(node).unwrap().wait_for_count("needle rev:main~1", 31, WITHIN).await.unwrap();
     }
     sessions(&mut cluster).await;
     links(&mut cluster, &repo).await;
+    history_over_mutual_tls(&mut cluster).await;
 }
 
 /// Both revisions of the protocol, over HTTP and through `ax mcp`. A node dies while the second page is asked for.
@@ -62,7 +68,7 @@ async fn sessions(cluster: &mut Cluster) {
             ().serve_with_lifecycle(pipes, mode).await.unwrap(),
         ] {
             assert_eq!(client.peer_info().unwrap().protocol_version.to_string(), revision);
-            assert_eq!(client.list_all_tools().await.unwrap().len(), 5);
+            assert_eq!(client.list_all_tools().await.unwrap().len(), 10);
             sessions.push(Session { client, cursor: String::new(), seen: BTreeSet::new() });
         }
     }
@@ -115,4 +121,36 @@ async fn links(cluster: &mut Cluster, repo: &GitRepo) {
     assert_eq!(stranger.send().await.unwrap().status(), 401);
     cluster.kill9("ingest").unwrap();
     shows("ingest is unreachable", ">later<").await.unwrap();
+    let (_, answer) = node.get("/api/v1/search", &[("q", "needle rev:main~1")]).await.unwrap();
+    assert_eq!(answer["summary"]["partial"], true, "{answer}");
+    assert!(answer["summary"]["missing"].to_string().contains("ingest is unreachable"), "{answer}");
+}
+
+/// Ingest serves history to a query node with the cluster's certificate, and not to one from another CA.
+async fn history_over_mutual_tls(cluster: &mut Cluster) {
+    let port = ax_harness::free_port().unwrap();
+    cluster.kill9("query-1").unwrap();
+    cluster.set_variable("AX_INGEST__HISTORY_LISTEN", &format!("127.0.0.1:{port}"));
+    cluster.set_variable("AX_QUERY__HISTORY_URLS", &format!("mtls://localhost:{port}"));
+    let [ours, other] = [(); 2].map(|()| ax_harness::Authority::new().unwrap());
+    for (authority, started, expected) in [
+        (&ours, &["ingest", "query-1"][..], r#"["-needle","+later"]"#),
+        (&other, &["query-1"], "ingest is unreachable"),
+    ] {
+        for (name, value) in crate::cluster::between_nodes(authority).unwrap() {
+            cluster.set_variable(name, &value);
+        }
+        cluster.set_variable("AX_CLUSTER__CA_FILE", ours.file().to_str().unwrap());
+        for name in started {
+            cluster.start_anew(name, ax::binary().await.unwrap()).await.unwrap();
+        }
+        let node = cluster.api("query-1").unwrap();
+        let responds = async || {
+            let (_, body) = node.get_text("/api/v1/diff", &[("repo", "shop")]).await?;
+            anyhow::ensure!(body.contains(expected), "{body}");
+            Ok(())
+        };
+        ax_harness::eventually(WITHIN, expected, responds).await.unwrap();
+        cluster.kill9("query-1").unwrap();
+    }
 }

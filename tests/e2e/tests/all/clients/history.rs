@@ -112,7 +112,7 @@ async fn blame_follows_a_rename_and_a_link_outlives_it() {
     of_git.dedup();
     let asked = [("repo", "shop"), ("path", "new.txt"), ("blame", "true")];
     let (_, page) = server.api().get_text("/file", &asked).await.unwrap();
-    let shown: Vec<_> = page.split("<p class=\"commit\">").skip(1).collect();
+    let shown: Vec<_> = page.split("<p class=\"origin\">").skip(1).collect();
     assert_eq!((shown.len(), of_git.len()), (3, 3), "{page}");
     for (shown, commit) in shown.iter().zip(of_git) {
         assert!(shown.split("</p>").next().unwrap().contains(commit), "{commit}: {page}");
@@ -128,13 +128,9 @@ async fn history(server: &Standalone) -> Vec<String> {
             .get_text("/log", &[("repo", "shop"), ("path", "f"), ("commit", &commit)])
             .await
             .unwrap();
-        let mut links: Vec<_> = page
-            .split("commit=")
-            .skip(1)
-            .map(|it| it.split('"').next().unwrap().to_owned())
-            .collect();
-        from = links.pop_if(|_| page.contains("older commits"));
-        listed.extend(links);
+        let value = |rest: &str| rest.split(['"', '&']).next().unwrap().to_owned();
+        listed.extend(page.split(";rev=").skip(1).map(value));
+        from = page.split(";commit=").nth(1).map(value);
     }
     listed
 }

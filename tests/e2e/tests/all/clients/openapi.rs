@@ -4,6 +4,7 @@ use anyhow::Context;
 use ax_e2e::{GitRepo, standalone::Standalone};
 use ax_harness::eventually;
 use ax_model::{Generation, Offset, ShardId};
+use ax_scip::sample;
 use ax_store::{Quarantined, Store, StoreConfig};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -11,7 +12,8 @@ use std::time::Duration;
 /// A value for each text, and for the numbers that need one.
 const VALUES: &str = "q=lock repo=shop id=shop path=a.rs branch=main blob= lang=rust connection=few \
     kind=function timeout=9s wait_for= after= symbol=lock col=4 shard=0 offset=0 snapshot=first member=nobody \
-    plugin=secrets words=filter set=web";
+    rev=main base=HEAD cursor= since=2026-01-01 until=today interval=month \
+    plugin=secrets words=filter set=web root= commit=1111111111111111111111111111111111111111 in_repo=shop certainty=resolved";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_server_answers_as_its_description_says() {
@@ -58,7 +60,11 @@ async fn the_server_answers_as_its_description_says() {
                     method.to_uppercase().parse().unwrap(),
                     format!("{}{address}", server.api().base()),
                 );
-                if let Some(wanted) = operation.get("requestBody") {
+                if operation["operationId"] == "uploadScip" {
+                    let index = sample::encode("sample", [sample::SampleFile::new("a.rs", "")]);
+                    request = request.header("content-type", "application/octet-stream");
+                    request = request.body(sample::body(&[("a.rs", &"1".repeat(40))], &index));
+                } else if let Some(wanted) = operation.get("requestBody") {
                     let body = match path.rsplit('/').next() {
                         Some("connections") => connection.clone(),
                         Some("sets") => set.clone(),
@@ -86,9 +92,17 @@ async fn the_server_answers_as_its_description_says() {
                     ["/me", "/keys", "/grants", "/people"].iter().any(|it| path.contains(it));
                 let status = if (is_of_access || method == "post" && path.ends_with("/plugins"))
                     && !answer.status().is_success()
-                    || ["/replay", "/{job}", "/{task}", "/drain", "/trial", "/x/{plugin}"]
-                        .iter()
-                        .any(|end| path.ends_with(end))
+                    || [
+                        "/replay",
+                        "/{job}",
+                        "/{task}",
+                        "/drain",
+                        "/trial",
+                        "/x/{plugin}",
+                        "/{upload}",
+                    ]
+                    .iter()
+                    .any(|end| path.ends_with(end))
                 {
                     "default".to_owned()
                 } else {

@@ -64,11 +64,17 @@ pub async fn start_server(data: &Path, repos: &[&Path]) -> anyhow::Result<Standa
     Ok(server)
 }
 
-/// Starts a server on the data directory in `archive`, and returns its responses by request.
-pub async fn collect(archive: &Path, requests: &[&str]) -> anyhow::Result<Map<String, Value>> {
+/// Unpacks `archive` into a temporary directory, which then contains `data`.
+pub fn unpack(archive: &Path) -> anyhow::Result<tempfile::TempDir> {
     let folder = tempfile::tempdir()?;
     let tar = Command::new("tar").arg("-xJf").arg(archive).arg("-C").arg(folder.path()).status();
     ensure!(tar.context("run tar")?.success(), "{} cannot be unpacked", archive.display());
+    Ok(folder)
+}
+
+/// Starts a server on the data directory in `archive`, and returns its responses by request.
+pub async fn collect(archive: &Path, requests: &[&str]) -> anyhow::Result<Map<String, Value>> {
+    let folder = unpack(archive)?;
     let server = start_server(&folder.path().join("data"), &[]).await?;
     let http = reqwest::Client::builder().no_proxy().timeout(FOUND_WITHIN).build()?;
     let base = server.api().base();

@@ -7,6 +7,7 @@
 mod answers;
 mod commands;
 mod contracts;
+mod extraction_rules;
 mod names;
 mod record;
 mod routes;

@@ -1,4 +1,4 @@
-//! `ax cat` and `ax refs`.
+//! `ax cat`, `ax def` and `ax refs`.
 
 use super::Shop;
 
@@ -42,4 +42,14 @@ async fn refs_lists_uses_but_not_comments() {
     let first = shop.ax(&["refs", "Retry", "--json", "-n", "1"]).await;
     assert!(first.stdout.lines().count() == 1 && first.stderr.contains("--limit"), "{first:?}");
     assert_eq!(shop.ax(&["refs", "Missing"]).await.status, Some(1));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn local_position_is_relative_to_the_current_directory() {
+    let shop = Shop::start().await;
+    let app = shop.repo.path().join("app");
+    let found = shop.ax_in(&app, &["def", "--local", "../lib/retry.go:2:6"]).await;
+    assert!(found.stdout.contains("\n../lib/retry.go:2:6  resolved"), "{found:?}");
+    let outside = shop.ax_in(&app, &["refs", "--local", "../../notes/plan.go:2:6"]).await;
+    assert!(outside.status == Some(2) && outside.stderr.contains("outside"), "{outside:?}");
 }

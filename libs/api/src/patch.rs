@@ -1,0 +1,68 @@
+//! Formats a diff as text, in git's unified format.
+
+use crate::history::{DiffBody, DiffHunk, FileDiff};
+
+/// Returns the lines that describe the commit, like the start of `git show`.
+pub fn commit_header(DiffBody { commit, message, .. }: &DiffBody) -> Vec<String> {
+    let mut lines = vec![format!("commit {}", commit.id)];
+    if commit.parents.len() > 1 {
+        lines.push(format!("Merge: {}", commit.parents.join(" ")));
+    }
+    lines.push(format!("Author: {} <{}>", commit.author, commit.email));
+    lines.extend([format!("Date:   {}", commit.date), String::new()]);
+    lines.extend(message.lines().map(|line| format!("    {line}")));
+    lines.push(String::new());
+    lines
+}
+
+/// Returns the lines that precede a file's hunks.
+pub fn file_header(file: &FileDiff) -> Vec<String> {
+    let FileDiff { old_path, new_path, old_mode, new_mode, .. } = file;
+    let mut old = quote(&format!("a/{}", if old_path.is_empty() { new_path } else { old_path }));
+    let mut new = quote(&format!("b/{}", path(file)));
+    let mut lines = vec![format!("diff --git {old} {new}")];
+    if old_path.is_empty() {
+        lines.push(format!("new file mode {new_mode}"));
+        old = "/dev/null".to_owned();
+    } else if new_path.is_empty() {
+        lines.push(format!("deleted file mode {old_mode}"));
+        new = "/dev/null".to_owned();
+    } else {
+        if old_mode != new_mode {
+            lines.extend([format!("old mode {old_mode}"), format!("new mode {new_mode}")]);
+        }
+        if old_path != new_path {
+            lines.push(format!("rename from {}", quote(old_path)));
+            lines.push(format!("rename to {}", quote(new_path)));
+        }
+    }
+    if !file.omitted.is_empty() {
+        // With this line, `git apply` rejects the patch instead of skipping the file.
+        lines.push(format!("Files {old} and {new} differ"));
+        lines.push(format!("The diff is not shown: {}.", file.omitted));
+    } else if !file.hunks.is_empty() {
+        lines.extend([format!("--- {old}"), format!("+++ {new}")]);
+    }
+    lines
+}
+
+/// Returns the line that precedes a hunk.
+pub fn hunk_header(hunk: &DiffHunk) -> String {
+    let DiffHunk { old_start, old_lines, new_start, new_lines, .. } = hunk;
+    format!("@@ -{old_start},{old_lines} +{new_start},{new_lines} @@")
+}
+
+/// Returns the new path, or the old path of a deleted file.
+pub fn path(file: &FileDiff) -> &str {
+    if file.new_path.is_empty() { &file.old_path } else { &file.new_path }
+}
+
+/// Quotes a path with C escapes if necessary, so that it cannot break the line that it is in.
+fn quote(path: &str) -> String {
+    let is_special = |c: char| c.is_ascii_control() || matches!(c, '"' | '\\');
+    if !path.contains(is_special) {
+        return path.to_owned();
+    }
+    let escape = |c: char| if is_special(c) { format!("\\{:03o}", c as u32) } else { c.into() };
+    format!("\"{}\"", path.chars().map(escape).collect::<String>())
+}

@@ -1,0 +1,56 @@
+//! Compares two texts line by line.
+
+use ax_proto::search::DiffHunk;
+use gix_imara_diff::{Algorithm, Diff, Hunk, InternedInput};
+
+/// Number of unchanged lines around each change.
+const CONTEXT: u32 = 3;
+
+/// Returns the hunks of a unified diff.
+pub fn hunks(old: &str, new: &str) -> Vec<DiffHunk> {
+    let edits = edits(old.as_bytes(), new.as_bytes());
+    let [old, new] = [old, new].map(|text| text.split_inclusive('\n').collect::<Vec<_>>());
+    let groups = edits.chunk_by(|a, b| b.before.start - a.before.end <= 2 * CONTEXT);
+    groups.map(|group| with_context(group, &old, &new)).collect()
+}
+
+/// Returns the changed line ranges, using git's default algorithm and indent heuristic.
+pub(crate) fn edits(old: &[u8], new: &[u8]) -> Vec<Hunk> {
+    let input = InternedInput::new(old, new);
+    let mut diff = Diff::compute(Algorithm::Myers, &input);
+    diff.postprocess_lines(&input);
+    diff.hunks().collect()
+}
+
+fn with_context(group: &[Hunk], old: &[&str], new: &[&str]) -> DiffHunk {
+    let (first, last) = (&group[0], &group[group.len() - 1]);
+    let leading = first.before.start.min(CONTEXT);
+    let trailing = (old.len() as u32 - last.before.end).min(CONTEXT);
+    let (old_from, new_from) = (first.before.start - leading, first.after.start - leading);
+    let (mut lines, mut at) = (Vec::new(), old_from);
+    let mut push = |sign: char, side: &[&str], from: u32, to: u32| {
+        for line in &side[from as usize..to as usize] {
+            lines.push(format!("{sign}{}", line.trim_end_matches('\n')));
+            if !line.ends_with('\n') {
+                lines.push("\\ No newline at end of file".to_owned());
+            }
+        }
+    };
+    for Hunk { before, after } in group {
+        push(' ', old, at, before.start);
+        push('-', old, before.start, before.end);
+        push('+', new, after.start, after.end);
+        at = before.end;
+    }
+    push(' ', old, at, at + trailing);
+    let (old_lines, new_lines) = (at + trailing - old_from, last.after.end + trailing - new_from);
+    // In a unified diff, an empty range names the line before it.
+    let old_start = old_from + u32::from(old_lines > 0);
+    DiffHunk {
+        old_start,
+        old_lines,
+        new_start: new_from + u32::from(new_lines > 0),
+        new_lines,
+        lines,
+    }
+}

@@ -1,0 +1,28 @@
+//! Computes logs, diffs, blame and totals from a git repository. A [`Graph`] reads the objects for one
+//! request, within a deadline. All functions block.
+//!
+//! This crate reads any object that it is given. Ingest decides which commits a caller may read,
+//! and applies purges and content filters.
+
+mod blame;
+mod changes;
+mod commits;
+mod delta_cache;
+mod divergence;
+mod graph;
+mod hunks;
+mod log;
+mod renames;
+mod timeline;
+mod totals;
+
+pub use blame::blame;
+pub use changes::{Change, Entry, changes, compare_trees};
+pub use commits::{Describer, subject};
+pub use delta_cache::add_delta_cache;
+pub use divergence::{Divergence, divergence};
+pub use graph::{Graph, HistoryError};
+pub use hunks::hunks;
+pub use log::{LogCursor, log};
+pub use timeline::Timeline;
+pub use totals::{Counter, Totals, totals};

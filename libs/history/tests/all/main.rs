@@ -1,0 +1,7 @@
+//! Compares logs, diffs and blame with the output of git.
+#![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
+
+mod blame;
+mod diff;
+mod log;
+mod support;

@@ -1,0 +1,231 @@
+//! Values of `rev:` and `branch:` that name a commit, a tag or a date instead of indexed branches.
+//!
+//! | value | is a revision |
+//! |---|---|
+//! | `at.time(DATE)`, `refs/tags/v1`, `main~3` | always, because no branch has such a name |
+//! | `v1.0`, `4f1c2ab`, `2026-03-01` | only if no indexed branch matches it |
+//!
+//! A value of the first kind is parsed as a branch filter that matches nothing, and the query node
+//! finds it with [`Query::revision`] and removes it before it searches.
+
+use crate::{
+    Atom, Expr, Fact, FactFilter, Matcher, MatcherSyntax, Query, QueryError,
+    QueryErrorKind::BadValue,
+    raw::RawMatcher,
+    scanner::{RegexLiteral, Scanner},
+};
+use ax_common::dates;
+
+const AT_TIME: &str = "at.time(";
+/// Maximum length of a revision, in bytes.
+const MAX_BYTES: usize = 1024;
+
+/// A revision, as a name and an optional date.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Revision<'a> {
+    /// A branch, tag or commit ID with an optional `~N` or `^N`. Empty for the default branch.
+    pub start: &'a str,
+    /// Selects the last commit up to this date among the first parents of `start`.
+    pub date: Option<&'a str>,
+}
+
+impl<'a> Revision<'a> {
+    /// Splits `at.time(DATE)` or `at.time(DATE, START)`. Any other text is a start without a date.
+    pub fn parse(text: &'a str) -> Self {
+        let text = text.trim();
+        let arguments = strip_at_time(text).and_then(|rest| rest.strip_suffix(')'));
+        let Some(arguments) = arguments else { return Self { start: text, date: None } };
+        let (date, start) = arguments.split_once(',').unwrap_or((arguments, ""));
+        let unquoted = |part: &'a str| part.trim().trim_matches(['"', '\'']);
+        Self { start: unquoted(start), date: Some(unquoted(date)) }
+    }
+}
+
+/// The part of a query that may name a revision.
+#[derive(Debug, Clone, PartialEq)]
+pub struct RevisionFilter {
+    /// The filter's value.
+    pub matcher: Matcher,
+    /// Whether the value cannot be the name of a branch.
+    pub is_certain: bool,
+}
+
+impl Query {
+    /// Returns the filter that may name a revision. It must be the only branch filter, and must apply
+    /// to the whole query.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a value that is always a revision is negated or combined with other branches.
+    pub fn revision(&self) -> Result<Option<RevisionFilter>, QueryError> {
+        let filters: Vec<&Matcher> =
+            self.atoms().into_iter().filter_map(|(atom, _)| branch_filter(atom)).collect();
+        let is_certain = filters.iter().any(|filter| filter.is_revision());
+        if let [matcher] = filters[..]
+            && (is_certain || is_plain_name(matcher))
+            && self.conjuncts().iter().any(is_branch_filter)
+        {
+            return Ok(Some(RevisionFilter { matcher: matcher.clone(), is_certain }));
+        }
+        if !is_certain {
+            return Ok(None);
+        }
+        let message =
+            "a revision cannot be negated, or combined with `or` or another branch filter";
+        Err(QueryError::new(BadValue, 0..0, message).hint("search one revision at a time"))
+    }
+
+    /// Removes a branch filter that applies to the whole query. Returns `None` if there is none.
+    pub fn without_branch_filter(&self) -> Option<Self> {
+        let mut members = self.expr.clone().into_conjuncts();
+        members.remove(members.iter().position(is_branch_filter)?);
+        let every_file = Expr::Atom(Atom::Fact(FactFilter { fact: Fact::Archived, wanted: None }));
+        let expr = Expr::all(members).unwrap_or(every_file);
+        Some(Self { expr, case: self.case, shape: self.shape.clone() })
+    }
+
+    fn conjuncts(&self) -> &[Expr] {
+        match &self.expr {
+            Expr::And(members) => members,
+            only => std::slice::from_ref(only),
+        }
+    }
+}
+
+impl Matcher {
+    /// Checks whether this value of a branch filter is always a revision.
+    pub fn is_revision(&self) -> bool {
+        self.syntax() == MatcherSyntax::Revision
+    }
+}
+
+/// Reads a branch filter's value if it is always a revision. Otherwise the scanner does not move.
+pub(crate) fn read(scanner: &mut Scanner<'_>) -> Result<Option<RawMatcher>, QueryError> {
+    let (start, rest) = (scanner.pos, scanner.rest());
+    let text = if strip_at_time(rest).is_some() {
+        let text = rest.find(')').map_or(rest, |end| &rest[..=end]);
+        check_date(text, start)?;
+        text
+    } else {
+        let word = rest.split(|c: char| c.is_whitespace() || c == ')').next().unwrap_or_default();
+        if !is_tag_or_ancestor(word) {
+            return Ok(None);
+        }
+        word
+    };
+    scanner.pos += text.len();
+    let value = RegexLiteral::plain(text.to_owned(), start..scanner.pos);
+    Ok(Some(RawMatcher { value, syntax: MatcherSyntax::Revision, literal_too: false }))
+}
+
+fn check_date(text: &str, start: usize) -> Result<(), QueryError> {
+    let date = Revision::parse(text).date.filter(|_| text.len() <= MAX_BYTES);
+    if date.is_some_and(|date| dates::parse(date, ax_model::now_ms()).is_some()) {
+        return Ok(());
+    }
+    let error =
+        QueryError::new(BadValue, start..start + text.len(), "at.time(…) has no valid date");
+    Err(error.hint("use at.time(2026-03-01), at.time(3 months ago) or at.time(yesterday, BRANCH)"))
+}
+
+fn strip_at_time(text: &str) -> Option<&str> {
+    let (name, rest) = text.split_at_checked(AT_TIME.len())?;
+    name.eq_ignore_ascii_case(AT_TIME).then_some(rest)
+}
+
+/// Recognises `refs/tags/NAME`, and a name that ends with `~N` or `^N`.
+fn is_tag_or_ancestor(word: &str) -> bool {
+    let (name, suffix) = word.split_at(word.find(['~', '^']).unwrap_or(word.len()));
+    word.len() <= MAX_BYTES
+        && is_name(name)
+        && suffix.chars().all(|c| c.is_ascii_digit() || matches!(c, '~' | '^'))
+        && (!suffix.is_empty() || name.strip_prefix("refs/tags/").is_some_and(is_name))
+}
+
+/// Checks whether a value is spelt like a single name, and not like a pattern.
+fn is_plain_name(matcher: &Matcher) -> bool {
+    !matcher.is_head() && matcher.source().len() <= MAX_BYTES && is_name(matcher.source())
+}
+
+fn is_name(text: &str) -> bool {
+    text.starts_with(|c: char| c.is_alphanumeric() || matches!(c, '_' | '@'))
+        && text.chars().all(|c| c.is_alphanumeric() || "._-/+@".contains(c))
+}
+
+fn is_branch_filter(expr: &Expr) -> bool {
+    matches!(expr, Expr::Atom(Atom::Branch(_)))
+}
+
+fn branch_filter(atom: &Atom) -> Option<&Matcher> {
+    match atom {
+        Atom::Branch(matcher) => Some(matcher),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Limits, interpret, parse};
+
+    /// Returns the revision, whether it is certain, and the rest of the query.
+    fn split(text: &str) -> Option<(String, bool, String)> {
+        let query = interpret(text, &Limits::default()).unwrap().query;
+        assert_eq!(parse(&query.to_string(), &Limits::default()).unwrap(), query, "{text}");
+        let RevisionFilter { matcher, is_certain } = query.revision().unwrap()?;
+        let rest = query.without_branch_filter().unwrap();
+        Some((matcher.source().to_owned(), is_certain, rest.to_string()))
+    }
+
+    #[test]
+    fn revision_is_separated_from_the_rest_of_the_query() {
+        for (text, revision, is_certain, rest) in [
+            ("x rev:at.time(1 year ago, main) y", "at.time(1 year ago, main)", true, "x y"),
+            ("(x rev:refs/tags/v1.0)", "refs/tags/v1.0", true, "x"),
+            ("x branch:release/2.x~3^2 count:5", "release/2.x~3^2", true, "x count:5"),
+            ("rev:HEAD~", "HEAD~", true, "archived:yes"),
+            ("(a or b) rev:v1.0+build", "v1.0+build", false, "a or b"),
+            ("x rev:\"4f1c2ab\"", "4f1c2ab", false, "x"),
+            ("max(a, b); rev:main~1", "main~1", true, "\"max(a, b);\""),
+        ] {
+            assert_eq!(split(text), Some((revision.into(), is_certain, rest.into())), "{text}");
+        }
+    }
+
+    #[test]
+    fn branch_patterns_are_not_revisions() {
+        for text in [
+            "x",
+            "x rev:HEAD",
+            "x rev:v1.*",
+            "x rev:^main$",
+            "x rev:refs/tags/v*",
+            "x -rev:v1",
+            "x (rev:a or rev:b)",
+            "x or rev:a",
+        ] {
+            assert_eq!(split(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn revision_that_does_not_apply_to_the_whole_query_is_an_error() {
+        for text in ["x -rev:main~1", "x or rev:main~1", "x rev:main~1 branch:main"] {
+            assert!(parse(text, &Limits::default()).unwrap().revision().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn invalid_date_is_marked_in_the_query() {
+        for value in ["at.time(2026-13-01)", "at.time()", "at.time(yesterday"] {
+            let text = format!("x rev:{value}");
+            assert_eq!(&text[parse(&text, &Limits::default()).unwrap_err().span], value);
+        }
+    }
+
+    #[test]
+    fn date_and_start_may_be_quoted() {
+        let revision = Revision::parse("AT.TIME(\"2 days ago\" , 'v1')");
+        assert_eq!(revision, Revision { start: "v1", date: Some("2 days ago") });
+    }
+}

@@ -1,0 +1,128 @@
+//! Lowers the languages that have no rules of their own. The definitions come from the outline.
+//! Parameters, local variables and qualifiers are recognised by the conventions that most grammars
+//! share.
+
+use std::collections::{HashMap, HashSet};
+
+use ax_syntax::{Definition, outline};
+
+use super::{Builder, Node};
+use crate::model::{Expr, ExprId, Kind, ScopeId, Space, Span, UNKNOWN};
+
+pub(super) fn lower(b: &mut Builder<'_>, root: Node<'_>, _: ExprId) -> ExprId {
+    let outline = outline(b.model.language, b.source.as_bytes(), &b.budget).ok().flatten();
+    let definitions = outline.map(|outline| outline.definitions).unwrap_or_default();
+    let by_start = definitions.iter().map(|found| (found.start as u32, found)).collect();
+    Reader { definitions: by_start, open: Vec::new(), locals: HashSet::new(), previous: None }
+        .read(b, root);
+    UNKNOWN
+}
+
+struct Reader<'d> {
+    definitions: HashMap<u32, &'d Definition>,
+    /// The ends of the definitions around the current position.
+    open: Vec<u32>,
+    /// The local names that are defined so far, with their scopes.
+    locals: HashSet<(ScopeId, String)>,
+    /// The most recent name, which may qualify the next one.
+    previous: Option<(Span, ExprId)>,
+}
+
+impl Reader<'_> {
+    fn read(&mut self, b: &mut Builder<'_>, parent: Node<'_>) {
+        let has_implicit_locals = matches!(b.model.language.name, "Ruby" | "PHP");
+        for (index, node) in parent.children().enumerate() {
+            let text = b.text(node);
+            // PHP's `$count` is not the method `count`.
+            if node.first().is_some() && node.kind() != "variable_name" {
+                self.read(b, node);
+            } else if is_name(node.kind()) && !text.contains(char::is_whitespace) {
+                let is_declared = node.role() == "name" || index == 0 && node.role().is_empty();
+                let is_implicit = has_implicit_locals && declares_implicitly(parent, node, text);
+                self.name(b, node, local_kind(parent.kind(), is_declared), is_implicit);
+            }
+        }
+    }
+
+    fn name(
+        &mut self,
+        b: &mut Builder<'_>,
+        node: Node<'_>,
+        local: Option<Kind>,
+        is_implicit: bool,
+    ) {
+        let span = node.span();
+        while self.open.pop_if(|end| *end <= span.start).is_some() {
+            b.scope = b.model.scopes[b.scope].parent.unwrap_or_default();
+        }
+        let unprefixed = span.start + u32::from(b.text(node).starts_with('$'));
+        if let Some(found) = self.definitions.get(&span.start).or(self.definitions.get(&unprefixed))
+        {
+            let whole = Span::new(found.start..found.whole_end);
+            let id = b.define_at(
+                Span::new(found.start..found.end),
+                Kind::from_outline(found.kind),
+                whole,
+            );
+            let line = whole.of(b.source).lines().next().unwrap_or_default();
+            b.def(id).header_end = whole.start + line.len() as u32;
+            if self.open.len() < super::tree::MAX_DEPTH {
+                b.scope = b.scoped(Some(id), |b| b.scope);
+                self.open.push(whole.end);
+            }
+        } else if let Some(kind) = local.filter(|_| !self.open.is_empty()) {
+            self.locals.insert((b.scope, b.text(node).to_owned()));
+            b.define(node, kind, node);
+        } else if is_implicit
+            && !self.open.is_empty()
+            && self.locals.insert((b.scope, b.text(node).to_owned()))
+        {
+            b.define(node, Kind::Variable, node);
+        } else {
+            let of = self.qualifier(b, span);
+            self.previous = Some((span, b.refer(of, span, Space::Any)));
+        }
+    }
+
+    /// Returns the expression before the `.`, `::` or `->` that precedes a name.
+    fn qualifier(&self, b: &mut Builder<'_>, name: Span) -> Option<ExprId> {
+        let before = Span { start: 0, end: name.start }.of(b.source).trim_end();
+        let before = ["?.", ".", "::", "->"].iter().find_map(|mark| before.strip_suffix(mark))?;
+        Some(match self.previous {
+            _ if before.ends_with("this") || before.ends_with("self") => b.add(Expr::This(b.scope)),
+            Some((span, expr)) if span.end as usize == before.len() => expr,
+            _ => UNKNOWN,
+        })
+    }
+}
+
+fn is_name(kind: &str) -> bool {
+    kind.ends_with("identifier") || matches!(kind, "name" | "constant" | "variable_name")
+}
+
+/// Returns the kind of a name that its parent node declares.
+fn local_kind(parent: &str, is_declared: bool) -> Option<Kind> {
+    match parent {
+        "parameters" | "method_parameters" | "block_parameters" => Some(Kind::Parameter),
+        _ if !is_declared => None,
+        "variable_declarator" | "variable_declaration" => Some(Kind::Variable),
+        _ => parent.ends_with("parameter").then_some(Kind::Parameter),
+    }
+}
+
+/// Checks whether this use of a name creates a local variable, if the scope does not have it yet.
+/// Ruby does so on an assignment, and PHP on any use of a variable.
+fn declares_implicitly(parent: Node<'_>, node: Node<'_>, text: &str) -> bool {
+    match (node.kind(), parent.kind()) {
+        ("identifier", "assignment" | "operator_assignment") => node.role() == "left",
+        ("identifier", "left_assignment_list" | "exception_variable") => true,
+        ("identifier", "for") => node.role() == "pattern",
+        ("variable_name", "scoped_property_access_expression") => node.role() == "scope",
+        ("variable_name", _) => {
+            text.starts_with('$')
+                && !text.starts_with("$_")
+                && !["$this", "$GLOBALS"].contains(&text)
+        }
+        _ => false,
+    }
+}

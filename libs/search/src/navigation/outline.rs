@@ -1,0 +1,66 @@
+//! Lists the definitions in a file.
+
+use super::{Navigator, SourceFile};
+use crate::root::NavigateOptions;
+use ax_api::navigate::{OutlineBody, OutlineSymbolBody};
+use ax_model::CodedError;
+use ax_proto::search::PlaceQuestion;
+use ax_syntax::{Budget, OutlineRow, find_language, outline, outline_rows};
+use std::time::Instant;
+
+/// Maximum number of entries in an outline.
+const MAX_SYMBOLS: usize = 10_000;
+
+impl Navigator {
+    /// Lists the definitions in the file that `version` selects, each followed by its members.
+    pub async fn outline(
+        &self,
+        version: &PlaceQuestion,
+        options: &NavigateOptions,
+    ) -> Result<OutlineBody, CodedError> {
+        let deadline = self.root.resolve_options(options)?.deadline;
+        let file = self.read(version, options).await?;
+        let permit = self.root.resolvers().admission.enter(deadline).await?;
+        let mut budget = Budget::default();
+        budget.timeout = budget.timeout.min(deadline.saturating_duration_since(Instant::now()));
+        let parse = move || {
+            let _permit = permit;
+            outline_body(&file, &budget)
+        };
+        Ok(ax_telemetry::blocking(parse).await?)
+    }
+}
+
+fn outline_body(file: &SourceFile, budget: &Budget) -> OutlineBody {
+    let parsed = find_language(&file.language).map(|it| outline(it, &file.text, budget));
+    let (definitions, unparsed) = match parsed {
+        Some(Ok(Some(found))) => (found.definitions, None),
+        Some(Err(error)) => (Vec::new(), Some(error.to_string())),
+        _ => (Vec::new(), Some("the file's language has no grammar".to_owned())),
+    };
+    let rows = outline_rows(&definitions);
+    OutlineBody {
+        repo: file.repo.clone(),
+        path: file.path.clone(),
+        blob: file.blob.clone(),
+        language: file.language.clone(),
+        symbols: rows.iter().take(MAX_SYMBOLS).map(|row| symbol_body(file, row)).collect(),
+        more: rows.len() > MAX_SYMBOLS,
+        unparsed,
+    }
+}
+
+fn symbol_body(file: &SourceFile, row: &OutlineRow<'_>) -> OutlineSymbolBody {
+    let (line, col) = file.position(row.start);
+    let last_byte = row.definition.map_or(0, |it| it.whole_end.saturating_sub(1));
+    OutlineSymbolBody {
+        name: row.name.to_owned(),
+        kind: row.definition.map_or("container", |it| it.kind.as_str()).to_owned(),
+        container: row.definition.and_then(|it| it.container.clone()),
+        depth: row.depth as u32,
+        line,
+        col,
+        end_line: file.position(last_byte).0.max(line),
+        signature: row.definition.map(|_| file.shown_line(line).0).unwrap_or_default(),
+    }
+}

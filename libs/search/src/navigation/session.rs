@@ -1,0 +1,241 @@
+//! One request's view of the index: its branch, its deadline, the files that it has read, and the
+//! reads that failed.
+
+use super::{Cursor, Definition, SourceFile};
+use crate::root::{NavigateAnswer, NavigateOptions, ResolvedOptions, Root};
+use ax_api::navigate::Certainty;
+use ax_engine::{Origin, Symbol};
+use ax_model::{Code, CodedError, DocKey, RepoName};
+use ax_proto::search::{FileRequest, Missing, PathQuestion, Summary, SymbolQuestion};
+use ax_resolve::{Candidate, FileId, Position, Target};
+use futures::future::join_all;
+use parking_lot::Mutex;
+use std::{collections::HashMap, sync::Arc, time::Instant};
+
+/// Maximum number of definitions or paths that one lookup returns to the resolver.
+const MAX_LOOKED_UP: u32 = 300;
+/// Maximum total size of the files that one request reads.
+const MAX_READ_BYTES: usize = 64 << 20;
+
+/// The state of one request.
+pub(super) struct Session<'a> {
+    pub(super) root: &'a Root,
+    pub(super) cursor: &'a Cursor,
+    pub(super) options: ResolvedOptions,
+    /// Earlier than the request's deadline, so that there is time to respond with name matches.
+    pub(super) resolver_deadline: Instant,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    files: HashMap<FileId, Option<Arc<SourceFile>>>,
+    num_bytes: usize,
+    missing: Vec<Missing>,
+}
+
+impl<'a> Session<'a> {
+    pub(super) fn new(root: &'a Root, cursor: &'a Cursor) -> Result<Self, CodedError> {
+        let (options, now) = (root.resolve_options(&cursor.options)?, Instant::now());
+        let resolver_deadline = now + options.deadline.saturating_duration_since(now) * 4 / 5;
+        let files = HashMap::from([(cursor.file_id(), Some(cursor.file.clone()))]);
+        let state = Mutex::new(State { files, ..State::default() });
+        Ok(Self { root, cursor, options, resolver_deadline, state })
+    }
+
+    /// Returns the options for fetching the first `limit` results of a lookup.
+    pub(super) fn first(&self, limit: u32) -> NavigateOptions {
+        let limit = limit.min(self.root.limits().max_limit);
+        NavigateOptions { limit, offset: 0, ..self.cursor.options.clone() }
+    }
+
+    /// Reads a file, at most once. Returns `None` if it has no text or cannot be read.
+    pub(super) async fn file(&self, id: &FileId) -> Option<Arc<SourceFile>> {
+        let (known, num_bytes) = {
+            let state = self.state.lock();
+            (state.files.get(id).cloned(), state.num_bytes)
+        };
+        if let Some(known) = known {
+            return known;
+        }
+        if num_bytes > MAX_READ_BYTES {
+            self.note(&CodedError::new(Code::QueryTooLarge, "too much text to resolve all names"));
+            return None;
+        }
+        let file = self.read(id).await.map(Arc::new);
+        let mut state = self.state.lock();
+        state.num_bytes += file.as_ref().map_or(0, |file| file.text.len());
+        state.files.insert(id.clone(), file.clone());
+        file
+    }
+
+    async fn read(&self, id: &FileId) -> Option<SourceFile> {
+        // An import may name any path. An invalid one is not a failure of the shards.
+        DocKey::new(RepoName::new(id.repo.as_str()).ok()?, id.path.as_str()).ok()?;
+        let request = FileRequest {
+            repo: id.repo.clone(),
+            path: id.path.clone(),
+            branch: self.branch(&id.repo),
+            request_id: self.options.request_id.clone(),
+            ..Default::default()
+        };
+        match self.root.find_file(request, &self.options.wait_for, self.options.deadline).await {
+            Ok(file) => {
+                let file = file.filter(|file| file.skipped.is_empty())?;
+                Some(SourceFile::new(&id.repo, &id.path, file))
+            }
+            Err((shard, fault)) => {
+                self.note_missing([missing(shard.0, &fault)]);
+                None
+            }
+        }
+    }
+
+    /// Finds the definitions of `name` that are nearest to `near`. An empty `repo` means all.
+    pub(super) async fn candidates(
+        &self,
+        name: String,
+        repo: String,
+        near: FileId,
+    ) -> Vec<Candidate> {
+        let mut origin = Origin { scopes: Vec::new(), ..self.cursor.place.origin.clone() };
+        if near != self.cursor.file_id() {
+            origin.imports.clear();
+            // The origin also selects the branch, so it moves to another repository only if the
+            // lookup is restricted to that repository.
+            if near.repo == origin.repo || near.repo == repo {
+                origin.branch = self.branch(&near.repo);
+                (origin.repo, origin.path) = (near.repo, near.path);
+            }
+        }
+        let question = SymbolQuestion { name, repo, ..Default::default() };
+        let options = self.first(MAX_LOOKED_UP);
+        let found = self.accept(self.root.symbols(question, &origin, &options)).await;
+        found.iter().map(candidate).collect()
+    }
+
+    /// Finds the files whose path ends with the components `suffix`. An empty `repo` means all.
+    pub(super) async fn files_ending_with(&self, suffix: String, repo: String) -> Vec<FileId> {
+        let is_match = |path: &str| {
+            path.strip_suffix(&suffix).is_some_and(|rest| rest.is_empty() || rest.ends_with('/'))
+        };
+        let question = PathQuestion {
+            branch: self.branch(&repo),
+            repo,
+            letters: suffix.clone(),
+            is_suffix: true,
+            limit: MAX_LOOKED_UP,
+            ..Default::default()
+        };
+        let found = self.accept(self.root.paths(question)).await.into_iter();
+        // A node of an older release returns fuzzy matches.
+        found.filter(|it| is_match(&it.path)).map(|it| FileId::new(it.repo, it.path)).collect()
+    }
+
+    /// Converts the resolver's results, and leaves out those whose file is no longer readable.
+    pub(super) async fn definitions(&self, targets: &[Target]) -> Vec<Definition> {
+        let files = join_all(targets.iter().map(|target| self.file(&target.file))).await;
+        let definition = |(target, file): (&Target, Option<Arc<SourceFile>>)| {
+            let (target, file) = (target.clone(), file?);
+            let symbol = Symbol {
+                repo: target.file.repo,
+                path: target.file.path,
+                branches: file.branches.clone(),
+                language: file.language.clone(),
+                blob: file.blob.clone(),
+                name: target.name,
+                kind: target.kind,
+                container: target.container,
+                line: target.position.line,
+                column: target.position.column,
+                end_line: target.end_line,
+                signature: file.shown_line(target.position.line).0,
+                ..Default::default()
+            };
+            Some(Definition { symbol, certainty: Certainty::Resolved })
+        };
+        targets.iter().zip(files).filter_map(definition).collect()
+    }
+
+    /// Checks whether every lookup so far was complete.
+    pub(super) fn is_complete(&self) -> bool {
+        self.state.lock().missing.is_empty()
+    }
+
+    /// Records that the resolver ran out of time.
+    pub(super) fn note_late(&self) {
+        let message = "the deadline expired before all names were resolved";
+        self.note(&CodedError::new(Code::QueryDeadline, message));
+    }
+
+    /// Adds this request's failures and duration to the summary of its main lookup.
+    pub(super) fn finish(&self, mut summary: Summary, more: bool) -> Summary {
+        self.note_missing(std::mem::take(&mut summary.missing));
+        summary.missing = self.state.lock().missing.clone();
+        summary.missing.sort_by_key(|missing| missing.shard);
+        let elapsed = self.cursor.options.begun.map(|begun| begun.elapsed().as_micros() as u64);
+        let elapsed_us = elapsed.unwrap_or(summary.elapsed_us);
+        Summary { partial: !summary.missing.is_empty(), more, elapsed_us, ..summary }
+    }
+
+    /// Returns the branch to read in `repo`, or an empty string for the default branch.
+    fn branch(&self, repo: &str) -> String {
+        let origin = &self.cursor.place.origin;
+        if repo == origin.repo { origin.branch.clone() } else { String::new() }
+    }
+
+    /// Returns the results of a lookup, and records whatever is missing from them.
+    async fn accept<T>(
+        &self,
+        lookup: impl Future<Output = Result<NavigateAnswer<T>, CodedError>>,
+    ) -> Vec<T> {
+        match tokio::time::timeout_at(self.resolver_deadline.into(), lookup).await {
+            Ok(Ok(answer)) => {
+                self.note_missing(answer.summary.missing);
+                return answer.found;
+            }
+            Ok(Err(fault)) => self.note(&fault),
+            Err(_) => self.note_late(),
+        }
+        Vec::new()
+    }
+
+    /// Records a failure that belongs to no shard, under the shard of the cursor's file.
+    fn note(&self, fault: &CodedError) {
+        self.note_missing([missing(self.cursor.file.shard, fault)]);
+    }
+
+    fn note_missing(&self, all: impl IntoIterator<Item = Missing>) {
+        let mut state = self.state.lock();
+        for new in all {
+            if !state.missing.iter().any(|it| it.shard == new.shard && it.code == new.code) {
+                state.missing.push(new);
+            }
+        }
+    }
+}
+
+impl Cursor {
+    pub(super) fn file_id(&self) -> FileId {
+        FileId::new(&self.file.repo, &self.file.path)
+    }
+
+    pub(super) fn position(&self) -> Position {
+        Position { line: self.line, column: self.place.column }
+    }
+}
+
+/// Converts an indexed definition for the resolver.
+pub(super) fn candidate(symbol: &Symbol) -> Candidate {
+    Candidate {
+        file: FileId::new(&symbol.repo, &symbol.path),
+        language: symbol.language.clone(),
+        kind: symbol.kind.clone(),
+        container: symbol.container.clone(),
+        position: Position { line: symbol.line, column: symbol.column },
+    }
+}
+
+fn missing(shard: u32, fault: &CodedError) -> Missing {
+    Missing { shard, code: fault.code.to_string(), reason: fault.message.clone() }
+}

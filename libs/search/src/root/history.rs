@@ -1,0 +1,120 @@
+//! Sends history requests to ingest, which has the git repositories, and resolves revisions.
+
+use super::Root;
+use async_trait::async_trait;
+use ax_common::dates;
+use ax_model::{Code, CodedError};
+use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
+use ax_query::Revision;
+
+/// Reads from the git repositories. Searches of indexed branches do not depend on it.
+#[async_trait]
+pub trait History: Send + Sync + 'static {
+    /// Handles a history request. Fails with `AX-A015` if that history is not available.
+    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError>;
+}
+
+/// The result of looking up a revision in one repository.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Resolution {
+    /// The full commit ID.
+    Commit(String),
+    /// The reason why the repository has no such revision.
+    Unknown(String),
+}
+
+impl Root {
+    /// Checks whether history is enabled on this node.
+    pub fn has_history(&self) -> bool {
+        self.inner.history.is_some()
+    }
+
+    /// Sends a request to ingest, if the caller may read the repository. Ingest does not check that.
+    pub async fn ask_history(
+        &self,
+        request: HistoryRequest,
+    ) -> Result<HistoryResponse, CodedError> {
+        if !self.may_read(&request.repo) {
+            return Err(no_history("the repository is not registered"));
+        }
+        self.inner.history.as_ref().ok_or_else(disabled)?.ask(request).await
+    }
+
+    /// Looks up a branch, a tag, a commit ID or a date. A branch stands for its last indexed commit.
+    pub async fn resolve_revision(
+        &self,
+        repo: &Repository,
+        text: &str,
+    ) -> Result<Resolution, CodedError> {
+        let revision = Revision::parse(text);
+        match self.resolve_parsed(repo, revision).await? {
+            // A tag can be named like a date, so the name is tried first.
+            Resolution::Unknown(_)
+                if revision.date.is_none() && dates::is_iso_date(revision.start) =>
+            {
+                self.resolve_parsed(repo, Revision { start: "", date: Some(revision.start) }).await
+            }
+            found => Ok(found),
+        }
+    }
+
+    async fn resolve_parsed(
+        &self,
+        repo: &Repository,
+        Revision { start, date }: Revision<'_>,
+    ) -> Result<Resolution, CodedError> {
+        let branches = &repo.branches;
+        let Some(first) = branches.first().filter(|_| has_commits(repo)) else {
+            let reason = "the repository is a plain directory, or has no indexed commits";
+            return Ok(Resolution::Unknown(reason.to_owned()));
+        };
+        let until_ms = date.map(|date| dates::parse(date, ax_model::now_ms()));
+        if until_ms == Some(None) {
+            return Ok(Resolution::Unknown("the date is invalid".to_owned()));
+        }
+        let (name, suffix) = start.split_at(start.find(['~', '^']).unwrap_or(start.len()));
+        let named = |name: &str| branches.iter().find(|branch| branch.name == name);
+        let is_full_id =
+            name.len() == first.commit.len() && name.bytes().all(|it| it.is_ascii_hexdigit());
+        let branch = match name {
+            "" | "HEAD" => named(&repo.default_branch).or(Some(first)),
+            _ if is_full_id => None, // a branch must not be able to impersonate a commit
+            _ => named(name.strip_prefix("refs/heads/").unwrap_or(name)),
+        };
+        let name = branch.map_or(name, |branch| &branch.commit);
+        if branch.is_some() && suffix.is_empty() && date.is_none() {
+            return Ok(Resolution::Commit(name.to_owned()));
+        }
+        let request = HistoryRequest {
+            repo: repo.name.clone(),
+            part: HistoryPart::Resolve.into(),
+            commit: format!("{name}{suffix}"),
+            heads: branches.iter().map(|branch| branch.commit.clone()).collect(),
+            until_ms: until_ms.flatten(),
+            ..Default::default()
+        };
+        let HistoryResponse { mut commits, unknown, .. } = self.ask_history(request).await?;
+        if !unknown.is_empty() {
+            return Ok(Resolution::Unknown(unknown));
+        }
+        Ok(Resolution::Commit(commits.pop().ok_or_else(outdated_ingest)?.id))
+    }
+}
+
+/// Checks whether a repository is a git repository with at least one indexed commit.
+pub(super) fn has_commits(repo: &Repository) -> bool {
+    repo.branches.first().is_some_and(|branch| !branch.commit.is_empty())
+}
+
+/// Returns the error for a response that lacks the requested part.
+pub fn outdated_ingest() -> CodedError {
+    no_history("ingest runs an older release, which does not support this request")
+}
+
+pub(super) fn disabled() -> CodedError {
+    no_history("history is not enabled on this server")
+}
+
+fn no_history(reason: &str) -> CodedError {
+    CodedError::new(Code::NoHistory, reason)
+}

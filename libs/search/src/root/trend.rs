@@ -1,0 +1,168 @@
+//! Counts a query's matches at a series of dates, in each repository. Ingest does the counting.
+
+use super::{
+    Resolution, Root,
+    history::{disabled, outdated_ingest},
+    request::within,
+    revision::{AT_ONCE, check_filters, selected_repositories},
+};
+use crate::query_parsing;
+use ax_api::trend::{PointBody, SeriesBody, TrendBody, TrendOptions};
+use ax_common::dates;
+use ax_model::{Code, CodedError};
+use ax_proto::search::{
+    HistoryPart, HistoryRequest, HistorySearch, Repository, SearchOptions, TrendPoint,
+};
+use ax_query::{Atom, OutputOptions, Query};
+use futures::{StreamExt as _, future::BoxFuture, stream};
+use std::time::{Duration, Instant};
+
+/// A validated trend request.
+struct TrendSearch {
+    /// The query without settings and without its branch filter.
+    query: Query,
+    /// The revision whose first parents are counted. Empty for the default branch.
+    start: String,
+    /// The times of the points, newest first.
+    times_ms: Vec<i64>,
+    deadline: Instant,
+}
+
+impl Root {
+    /// Counts the matches of `text` at each date. A repository that fails or runs out of time has
+    /// unknown points, and does not fail the request.
+    pub fn trend<'a>(
+        &'a self,
+        text: &'a str,
+        options: TrendOptions<'a>,
+    ) -> BoxFuture<'a, Result<TrendBody, CodedError>> {
+        Box::pin(async move {
+            let search = self.trend_search(text, options).await?;
+            if !self.has_history() {
+                return Err(disabled());
+            }
+            let all = self.all_repositories().await?;
+            let repos = selected_repositories(all.repositories, &search.query)?;
+            let mut counts = Vec::new();
+            for repo in &repos {
+                counts.push(self.series(&search, repo));
+            }
+            let mut results = stream::iter(counts).buffer_unordered(AT_ONCE);
+            let (mut repositories, mut skipped) = (Vec::new(), Vec::new());
+            while let Some(series) = results.next().await {
+                match series {
+                    Ok(series) => repositories.push(series),
+                    Err(reason) => skipped.push(reason),
+                }
+            }
+            if let Some(reason) = skipped.first().filter(|_| repositories.is_empty()) {
+                let fault = CodedError::new(Code::QueryBadValue, reason.clone()).in_field("q");
+                return Err(
+                    fault.hint("a trend needs the full name of a branch, a tag or a commit")
+                );
+            }
+            repositories.sort_by(|a, b| a.repo.cmp(&b.repo));
+            let has_gaps = repositories.iter().any(|series| !series.reason.is_empty());
+            Ok(TrendBody {
+                dates: search.times_ms.iter().rev().map(|time| dates::format(*time)).collect(),
+                unit: if search.query.has_text() { "lines" } else { "files" }.to_owned(),
+                partial: has_gaps || !all.missing.is_empty(),
+                missing: all.missing.into_iter().map(Into::into).collect(),
+                repositories,
+                num_skipped: skipped.len() as u64,
+            })
+        })
+    }
+
+    async fn trend_search(
+        &self,
+        text: &str,
+        options: TrendOptions<'_>,
+    ) -> Result<TrendSearch, CodedError> {
+        let (began, limits) = (Instant::now(), self.limits());
+        let times_ms = options.times_ms(ax_model::now_ms())?;
+        let mut query = query_parsing::parse(text, self.deadline()).await?;
+        let to_ms = |time: Duration| u32::try_from(time.as_millis()).unwrap_or(u32::MAX);
+        let wanted = query.shape.timeout.map_or(options.timeout, |time| time.value);
+        let (default, max) = (to_ms(limits.default_timeout), to_ms(limits.max_timeout));
+        let deadline =
+            began + Duration::from_millis(within("timeout", to_ms(wanted), default, max)?.into());
+        if let Some(expanded) = self.expand_sets(&query, deadline).await? {
+            query = expanded.query;
+        }
+        let (start, rest) = split_start(&query)?;
+        let query = Query { shape: OutputOptions::default(), ..rest };
+        check_filters(&query)?;
+        Ok(TrendSearch { query, start, times_ms, deadline })
+    }
+
+    /// Fails with the reason if the repository lacks the starting revision.
+    async fn series(&self, search: &TrendSearch, repo: &Repository) -> Result<SeriesBody, String> {
+        let mut known = Vec::new();
+        let outcome = match self.resolve_before(repo, &search.start, search.deadline).await {
+            Ok(Resolution::Commit(commit)) => {
+                self.count_points(search, repo, commit, &mut known).await
+            }
+            Ok(Resolution::Unknown(reason)) => return Err(reason),
+            Err(fault) => Err(fault),
+        };
+        let mut points: Vec<_> = known.into_iter().map(|it| Some(PointBody::from(it))).collect();
+        points.resize(search.times_ms.len(), None);
+        points.reverse();
+        let (code, reason) = match outcome {
+            Ok(()) => Default::default(),
+            Err(fault) => (fault.code.as_str().to_owned(), fault.message),
+        };
+        Ok(SeriesBody { repo: repo.name.clone(), points, code, reason })
+    }
+
+    /// Repeats the request until all points are known. Ingest caches its progress.
+    async fn count_points(
+        &self,
+        search: &TrendSearch,
+        repo: &Repository,
+        commit: String,
+        points: &mut Vec<TrendPoint>,
+    ) -> Result<(), CodedError> {
+        while points.len() < search.times_ms.len() {
+            let request = HistoryRequest {
+                repo: repo.name.clone(),
+                part: HistoryPart::Trend.into(),
+                commit: commit.clone(),
+                search: Some(HistorySearch {
+                    query: search.query.to_string(),
+                    repository: Some(repo.clone()),
+                    options: Some(SearchOptions { count_only: true, ..Default::default() }),
+                    times_ms: search.times_ms[points.len()..].to_vec(),
+                    branch: String::new(),
+                }),
+                ..Default::default()
+            };
+            let response = self.search_history(request, search.deadline).await?;
+            let trend = response.trend.ok_or_else(outdated_ingest)?;
+            points.extend(trend.points);
+            if !trend.gap.is_empty() {
+                return Err(CodedError::new(Code::NoHistory, trend.gap));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Separates the revision to start from, which is empty for the default branch, from the query.
+fn split_start(query: &Query) -> Result<(String, Query), CodedError> {
+    let filters = query.atoms().into_iter().filter_map(|(atom, _)| match atom {
+        Atom::Branch(matcher) => Some(matcher),
+        _ => None,
+    });
+    let start = match filters.collect::<Vec<_>>()[..] {
+        [] => return Ok((String::new(), query.clone())),
+        [only] if only.is_head() => Some(String::new()),
+        _ => query.revision()?.map(|filter| filter.matcher.source().to_owned()),
+    };
+    start.zip(query.without_branch_filter()).ok_or_else(|| {
+        CodedError::new(Code::QueryBadValue, "a trend cannot follow several branches or a pattern")
+            .in_field("q")
+            .hint("give one name, as in branch:main, or remove the filter for the default branch")
+    })
+}

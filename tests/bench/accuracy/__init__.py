@@ -1,0 +1,1 @@
+"""The parts of navigation.py, which scores code navigation against compilers."""

@@ -1,0 +1,3 @@
+export function format(date: Date) {
+  return date.toISOString();
+}
