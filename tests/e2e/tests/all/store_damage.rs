@@ -28,6 +28,7 @@ impl Site {
         let server = spawn(folder.path(), check_seconds).await;
         let site = Self { server, repo, folder };
         site.push(&["one", "two"], 2).await;
+        site.wait_until_published().await;
         site
     }
 
@@ -37,6 +38,20 @@ impl Site {
         }
         self.repo.commit("push").await.unwrap();
         self.server.api().wait_for_count("word_", num_files, WITHIN).await.unwrap();
+    }
+
+    /// Waits for the last manifest of a push, which can follow the one that has its files. If that
+    /// manifest arrived after the damage, it would restore the newest version without a rebuild.
+    async fn wait_until_published(&self) {
+        let is_published = async || {
+            let status = self.server.api().status().await?;
+            let (shard, import) = (&status["shards"][0], &status["repositories"][0]);
+            let position = &shard["here"]["position"];
+            ensure!(import["version"] == format!("g1.0:{position}"), "{status}");
+            ensure!(shard["published"]["position"] == *position, "{status}");
+            Ok(())
+        };
+        eventually(WITHIN, "the whole push is published", is_published).await.unwrap();
     }
 
     fn path(&self, path: &str) -> PathBuf {
@@ -59,17 +74,7 @@ impl Site {
         self.server.process().resume().unwrap();
         self.repo.remove("one").unwrap();
         self.push(&["three", "four"], 3).await;
-        // The files can be searchable before the push's last manifest is written. If that manifest arrived
-        // after the rollback, it would restore the newest version, and no rebuild would be needed.
-        let is_published = async || {
-            let status = self.server.api().status().await?;
-            let (shard, import) = (&status["shards"][0], &status["repositories"][0]);
-            let position = &shard["here"]["position"];
-            ensure!(import["version"] == format!("g1.0:{position}"), "{status}");
-            ensure!(shard["published"]["position"] == *position, "{status}");
-            Ok(())
-        };
-        eventually(WITHIN, "the whole push is published", is_published).await.unwrap();
+        self.wait_until_published().await;
         copy
     }
 
