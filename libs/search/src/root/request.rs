@@ -271,7 +271,7 @@ fn or_default(wanted: u32, default: u32) -> u32 {
     if wanted == 0 { default } else { wanted }
 }
 
-fn to_ms(time: Duration) -> u32 {
+pub(super) fn to_ms(time: Duration) -> u32 {
     u32::try_from(time.as_millis()).unwrap_or(u32::MAX)
 }
 

@@ -3,7 +3,7 @@
 use super::{
     Resolution, Root,
     history::{disabled, outdated_ingest},
-    request::within,
+    request::{to_ms, within},
     revision::{AT_ONCE, check_filters, selected_repositories},
 };
 use crate::query_parsing;
@@ -82,7 +82,6 @@ impl Root {
         let (began, limits) = (Instant::now(), self.limits());
         let times_ms = options.times_ms(ax_model::now_ms())?;
         let mut query = query_parsing::parse(text, self.deadline()).await?;
-        let to_ms = |time: Duration| u32::try_from(time.as_millis()).unwrap_or(u32::MAX);
         let wanted = query.shape.timeout.map_or(options.timeout, |time| time.value);
         let (default, max) = (to_ms(limits.default_timeout), to_ms(limits.max_timeout));
         let deadline =

@@ -54,8 +54,11 @@ impl Reader<'_> {
 
     fn ancestor(&self, mut commit: ObjectId, suffix: &str) -> Result<Found, CodedError> {
         for (sign, digits) in suffix.matches(['~', '^']).zip(suffix.split(['~', '^']).skip(1)) {
-            let number = if digits.is_empty() { Ok(1) } else { digits.parse::<usize>() };
-            let number = number.map_err(|_| lacks("only a number may follow `~` or `^`"))?;
+            if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+                return Err(lacks("only a number may follow `~` or `^`"));
+            }
+            // A number that overflows is beyond the start of any history.
+            let number = if digits.is_empty() { 1 } else { digits.parse().unwrap_or(usize::MAX) };
             let (steps, parent) =
                 if sign == "~" || number == 0 { (number, 0) } else { (1, number - 1) };
             for _ in 0..steps {

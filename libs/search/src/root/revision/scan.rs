@@ -1,7 +1,7 @@
 //! Has ingest scan the files of each commit that differ from the index.
 
 use super::{
-    super::{ResolvedSearch, Root, merge::in_order, outdated_ingest},
+    super::{ResolvedSearch, Root, merge::in_order, outdated_ingest, request::to_ms},
     encoded_size,
     targets::{AT_ONCE, Targets},
 };
@@ -134,7 +134,7 @@ impl Root {
             return Err(late());
         }
         let options = request.search.get_or_insert_default().options.get_or_insert_default();
-        options.timeout_ms = u32::try_from(limit.as_millis()).unwrap_or(u32::MAX);
+        options.timeout_ms = to_ms(limit);
         let ends_at = Instant::now() + limit;
         match tokio::time::timeout_at(deadline.into(), self.ask_history(request)).await {
             Ok(Ok(response)) => Ok(response),

@@ -5,7 +5,7 @@ use super::super::{
     branches::{matches_branch, may_search},
     history::{disabled, has_commits},
 };
-use ax_common::plural;
+use ax_common::{dates, plural};
 use ax_engine::FileSearch;
 use ax_model::{Code, CodedError, RepoName, Router};
 use ax_proto::search::{Advice, Missing, Repository};
@@ -70,7 +70,9 @@ impl Root {
             Err(fault) if filter.is_certain => return Err(fault),
             Err(fault) => return Ok(Err(Some(unchecked(revision, &fault)))),
         };
-        if filter.is_certain || !found.commits.is_empty() {
+        // A date is not a misspelt branch, so the response must explain why it has no commit.
+        let is_date = dates::is_iso_date(revision) && !found.unknown.is_empty();
+        if filter.is_certain || is_date || !found.commits.is_empty() {
             return Ok(Ok(Targets { missing: all.missing, ..found }));
         }
         Ok(Err(found.failures.first().map(|(_, fault)| unchecked(revision, fault))))
@@ -143,7 +145,9 @@ impl Targets {
         let revision = &self.revision;
         let searched = match (&self.commits[..], &self.unknown[..]) {
             ([], _) if !self.failures.is_empty() => return format!("Cannot look up {revision}."),
-            ([], [reason]) => return format!("Cannot search {revision}: {reason}."),
+            ([], [reason, others @ ..]) if others.iter().all(|other| other == reason) => {
+                return format!("Cannot search {revision}: {reason}.");
+            }
             ([], _) => return format!("The revision {revision} was not found in any repository."),
             ([(repo, commit)], _) => format!("commit {commit:.12} of {}", repo.name),
             (all, _) => format!("{} repositories", all.len()),

@@ -167,9 +167,16 @@ async fn every_spelling_of_a_revision_counts_as_git_grep_does() {
         answer["summary"]["advice"].to_string()
     };
     assert!(advice("call rev:nowhere").await.contains("No repository has a matching branch"));
-    assert!(
-        advice("call rev:at.time(2024-01-01)").await.contains("history starts after that date")
-    );
+    for (revision, reason) in [
+        ("at.time(2024-01-01)", "history starts after that date"),
+        ("2024-01-01", "history starts after that date"),
+        ("2025-02-30", "the date is invalid"),
+        ("v4~99999999999999999999", "no such parent or ancestor"),
+        ("v4^99999999999999999999", "no such parent or ancestor"),
+    ] {
+        let advice = advice(&format!("call rev:{revision}")).await;
+        assert!(advice.contains(reason), "{revision}: {advice}");
+    }
     let (status, error) =
         server.api().get("/api/v1/search", &[("q", "sym:a rev:v1")]).await.unwrap();
     assert_eq!((status, &error["code"]), (400, &json!("AX-Q005")), "{error}");
