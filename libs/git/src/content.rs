@@ -170,6 +170,7 @@ fn is_plain(byte: u8) -> bool {
 
 /// Decodes legacy Japanese text, in which escapes switch between ASCII and two-byte characters.
 fn iso_2022_jp(raw: &[u8]) -> Option<Text> {
+    memchr(0x1b, raw)?; // Few files have any escape, and one byte is cheaper to search for.
     let switches = |escape: &[u8; 3]| memmem::find(raw, escape).is_some();
     if !switches(b"\x1b$B") && !switches(b"\x1b$@") {
         return None;

@@ -5,6 +5,7 @@
 //! is left out, because it scores every line.
 
 use gix::bstr::ByteSlice as _;
+use memchr::memmem::Finder;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::LazyLock,
@@ -218,21 +219,22 @@ fn is_host(name: &str) -> bool {
 }
 
 fn has_banner(extension: &str, head: &[u8]) -> bool {
-    type Banners = Vec<(usize, &'static str)>;
+    type Banners = Vec<(usize, &'static str, Finder<'static>)>;
     static BY_EXTENSION: LazyLock<BTreeMap<&str, Banners>> = LazyLock::new(|| {
         let mut all = BTreeMap::<&str, Banners>::new();
         for &(extensions, num_lines, banner) in BANNERS {
+            let finder = Finder::new(banner.strip_prefix('^').unwrap_or(banner));
             for &extension in extensions {
-                all.entry(extension).or_default().push((num_lines, banner));
+                all.entry(extension).or_default().push((num_lines, banner, finder.clone()));
             }
         }
         all
     });
     let Some(banners) = BY_EXTENSION.get(extension) else { return false };
     // One search of the whole head rules out most files, and is faster than a search of each line.
-    banners.iter().any(|&(num_lines, banner)| {
-        head.contains_str(banner.strip_prefix('^').unwrap_or(banner))
-            && head.lines().take(num_lines).any(|line| match banner.strip_prefix('^') {
+    banners.iter().any(|(num_lines, banner, finder)| {
+        finder.find(head).is_some()
+            && head.lines().take(*num_lines).any(|line| match banner.strip_prefix('^') {
                 Some(start) => line.starts_with_str(start),
                 None => line.contains_str(banner),
             })

@@ -46,8 +46,8 @@ pub fn epoch_of_segment(id: &SegmentId) -> Option<Epoch> {
 
 /// Checks whether `id` is safe to use as a path component on every backend.
 pub(crate) fn is_segment_id(id: &str) -> bool {
-    let safe = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    !id.is_empty() && id.len() <= MAX_SEGMENT_ID && id.chars().all(safe)
+    let is_safe = |byte: &u8| matches!(byte, b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'-' | b'_');
+    !id.is_empty() && id.len() <= MAX_SEGMENT_ID && id.as_bytes().iter().all(is_safe)
 }
 
 /// The name of an archive. Times are in milliseconds since the Unix epoch.

@@ -377,6 +377,9 @@ impl SegmentCache {
 
     fn evict_to(&self, max_bytes: u64) {
         let mut state = self.state.lock();
+        if state.whole_bytes() <= max_bytes {
+            return;
+        }
         let uses = state.cached.iter().map(|(key, cached)| {
             let pinned = cached.open.strong_count() > 0;
             (

@@ -183,10 +183,18 @@ impl State {
     /// Returns the segments of the open shards.
     fn current(&self) -> Vec<Arc<OpenSegment>> {
         let whole = self.cached.values().filter_map(|cached| cached.open.upgrade());
-        // While a segment is being reopened, it is open twice.
-        let current = self.partial_segments().chain(whole).filter(|open| open.is_current());
-        let by_key: HashMap<_, _> = current.map(|open| (open.key.clone(), open)).collect();
-        by_key.into_values().collect()
+        let mut current: Vec<_> = whole.filter(|open| open.is_current()).collect();
+        // While a segment is being reopened, it is open twice. This runs several times in each
+        // refresh, so it copies only the keys of the few partial segments.
+        let is_whole = |key: &Key| {
+            let open = self.cached.get(key).and_then(|cached| cached.open.upgrade());
+            open.is_some_and(|open| open.is_current())
+        };
+        let partial =
+            self.partial_segments().filter(|open| open.is_current() && !is_whole(&open.key));
+        let by_key: HashMap<_, _> = partial.map(|open| (open.key.clone(), open)).collect();
+        current.extend(by_key.into_values());
+        current
     }
 
     /// Returns the disk space that the open shards would need if they were fully loaded.

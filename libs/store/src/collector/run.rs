@@ -175,8 +175,11 @@ impl Collector {
         boundary: ManifestVersion,
         now_ms: i64,
     ) -> Result<(), StoreError> {
+        // The steps of an import are not archived, so they need not be downloaded again.
+        let mut retired = self.view.links.range(self.view.boundary..boundary);
+        let is_import = !self.view.is_dropped && retired.all(|(_, link)| link.is_import_step);
         // Archive first: once the watermark has moved, any collector may delete these manifests.
-        if !self.policy.retention.is_zero() {
+        if !self.policy.retention.is_zero() && !is_import {
             let links = self.view.links.range(self.view.boundary..=boundary);
             let versions: Vec<_> = links.map(|(version, _)| *version).collect();
             match self.shard.archive(&versions, self.view.is_dropped.then_some(now_ms)).await {
