@@ -62,7 +62,15 @@ pub(crate) fn next_rewrite(
     let end = first + 1 + later.count();
     // A taken segment at the very end is usually a push that is being merged, and is soon free.
     let can_grow = entries[end..].iter().all(|entry| !entry.is_provisional && is_taken(&entry.id));
-    (has_ended || !can_grow).then_some(start..end)
+    // Ordinary merges would later rewrite the whole output just to absorb a much smaller, older
+    // segment, such as an import's preview. A sixteenth more still fits in the maximum size.
+    let spare_bytes = entries[start..end].iter().map(|entry| entry.num_bytes).sum::<u64>() / 16;
+    let mut older_bytes = 0;
+    let older = entries[..start].iter().rev().take(policy.fan_in).take_while(|entry| {
+        older_bytes += entry.num_bytes;
+        older_bytes <= spare_bytes && !is_taken(&entry.id)
+    });
+    (has_ended || !can_grow).then_some(start - older.count()..end)
 }
 
 #[cfg(test)]
@@ -102,8 +110,16 @@ mod tests {
     #[test]
     fn small_neighbours_are_included_and_large_ones_are_not() {
         assert_eq!(planned("90 1 50p 1 50p 1", true), Some(1..6));
-        assert_eq!(planned("1 1 1 50p", true), Some(1..4));
+        assert_eq!(planned("4 1 1 50p", true), Some(1..4));
         assert_eq!(planned("50p 90 50p", false), Some(0..1));
+    }
+
+    #[test]
+    fn much_smaller_older_segments_are_included() {
+        assert_eq!(planned("90 6 12 150p 150p", true), Some(1..5));
+        assert_eq!(planned("7 12 150p 150p", true), Some(1..4));
+        assert_eq!(planned("6 12! 150p 150p", true), Some(2..4));
+        assert_eq!(planned("12 50p", true), Some(1..2));
     }
 
     #[test]
