@@ -29,6 +29,7 @@ BACKENDS = ("etcd", "kafka", "s3", "haproxy")
 QUERY_NODE = 10_009
 INDEXERS = (10_007, 10_008)
 PUSHED_WORD = "pushed_during_the_import"
+PUSH_TARGET_SECONDS = 2
 PUSH_DEADLINE_SECONDS = 300
 
 
@@ -38,6 +39,7 @@ def measure(binary: str, repository: str, port: int, home: Path) -> Figures:
     before = {name: cpu_seconds(pid) for name, pid in pids.items()}
     peaks = dict.fromkeys(roles, 0)
     figures: Figures = {}
+    peak_segments = 0
     started = time.monotonic()
     server = {**os.environ, "AX_SERVER": f"http://127.0.0.1:{port}"}
     subprocess.run([binary, "repos", "add", repository], env=server, stdout=sys.stderr, check=True)
@@ -54,11 +56,14 @@ def measure(binary: str, repository: str, port: int, home: Path) -> Figures:
                     figures["all roles until all text, CPU-s"] = sum(used_so_far)
                 print(f"{milestone} after {figures[f'{milestone}, s']:.0f} s", file=sys.stderr)
         peaks = {name: max(peaks[name], anonymous_bytes(pid)) for name, pid in roles.items()}
+        peak_segments = max(peak_segments, sum(shard["num_segments"] for shard in shards))
     used = {name: cpu_seconds(pid) - before[name] for name, pid in sorted(pids.items())}
     text = sum(shard["text_bytes"] for shard in shards)
     written = sum(counter(f"127.0.0.1:{port + offset}", "ax_store_uploaded_bytes_total") for offset in INDEXERS)
     return figures | {
         "text, MB": text / 1e6,
+        "manifests": sum(shard["manifest_version"] for shard in shards),
+        "segments, peak": peak_segments,
         **{f"{name}, CPU-s": seconds for name, seconds in used.items()},
         "all roles, CPU-s": sum(used[name] for name in roles),
         "all processes, CPU-s": sum(used.values()),
@@ -90,6 +95,8 @@ def measure_with_pushes(binary: str, repository: str, port: int, home: Path) -> 
         # Random pauses keep the pushes out of step with the server's timers.
         while not has_ended.wait(random.uniform(0.5, 1.5)) or not seconds:
             seconds.append(push(pushes, len(seconds) + 2, port))
+            if seconds[-1] > PUSH_TARGET_SECONDS:
+                print(f"a push took {seconds[-1]:.1f} s", file=sys.stderr)
         return sorted(seconds)
 
     with ThreadPoolExecutor() as pool:

@@ -16,7 +16,8 @@ pub(crate) struct BatchLimits {
     pub max_records: usize,
     /// Idle time after which a batch is closed. This also adds to the latency of a single push.
     pub quiet: Duration,
-    /// Maximum time that a batch stays open after its first record, however busy the stream is.
+    /// Maximum time that a batch stays open after its first record, however busy the stream is. Only
+    /// a batch of a large import without any push can stay open for longer.
     pub max_age: Duration,
     /// Number of bytes after which an import is large.
     pub large_import_bytes: usize,
@@ -28,6 +29,12 @@ const IDLE_WAIT: Duration = Duration::from_secs(1);
 /// well below the delay at which ingest slows an import down.
 const IMPORT_BATCH_AGE: Duration = Duration::from_millis(300);
 const IMPORT_BATCH_BYTES: usize = 8 << 20;
+/// While records keep arriving, a batch of a large import that is smaller than this stays open for up
+/// to [`SLOW_IMPORT_BATCH_AGE`]. Otherwise, a slow disk or many small repositories would produce
+/// hundreds of tiny segments, each of which makes every later manifest more expensive.
+const SLOW_IMPORT_BATCH_BYTES: usize = 1 << 20;
+/// This is below [`IMPORT_GAP`], so that the import does not seem to end between two segments.
+const SLOW_IMPORT_BATCH_AGE: Duration = Duration::from_secs(2);
 /// An import has ended when none of its records has arrived for this long.
 pub(crate) const IMPORT_GAP: Duration = Duration::from_secs(3);
 
@@ -117,7 +124,17 @@ impl BatchCollector {
     /// Returns the age until which the batch waits for more records.
     fn wanted_age(&self, min_age: Duration) -> Duration {
         let may_wait = self.is_importing() && !self.has_push && self.num_bytes < IMPORT_BATCH_BYTES;
-        if may_wait { min_age.max(IMPORT_BATCH_AGE) } else { min_age }
+        if !may_wait {
+            return min_age;
+        }
+        let mut age = IMPORT_BATCH_AGE;
+        if let (Some(opened_at), Some((_, last_at))) = (self.opened_at, self.import)
+            && self.num_bytes < SLOW_IMPORT_BATCH_BYTES
+        {
+            // A pause can mean that ingest is waiting for this batch to be published.
+            age = SLOW_IMPORT_BATCH_AGE.min(age + last_at.saturating_duration_since(opened_at));
+        }
+        min_age.max(age)
     }
 
     /// Returns a leader epoch in which the stream contained all of the records read so far.
@@ -139,9 +156,10 @@ impl BatchCollector {
     }
 
     fn is_full(&self, min_age: Duration) -> bool {
+        let max_age = self.limits.max_age.max(self.wanted_age(min_age));
         self.num_bytes >= self.limits.max_bytes
             || self.num_records >= self.limits.max_records
-            || self.opened_at.is_some_and(|at| at.elapsed() >= self.limits.max_age.max(min_age))
+            || self.opened_at.is_some_and(|at| at.elapsed() >= max_age)
     }
 
     fn until_age(&self, age: Duration) -> Duration {
@@ -156,5 +174,67 @@ impl BatchCollector {
             max_bytes: self.limits.max_bytes.saturating_sub(self.num_bytes).max(1),
             max_wait,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ax_model::Offset;
+    use std::collections::VecDeque;
+    use tokio::time::sleep_until;
+
+    /// Delivers each record at its time on Tokio's paused clock.
+    struct Arrivals(VecDeque<(Instant, Record)>, Offset);
+
+    #[async_trait::async_trait]
+    impl LogReader for Arrivals {
+        async fn next(&mut self, limits: ReadLimits) -> Result<Batch, LogError> {
+            let deadline = Instant::now() + limits.max_wait;
+            let due = self.0.pop_front_if(|(at, _)| *at <= deadline);
+            sleep_until(due.as_ref().map_or(deadline, |(at, _)| *at)).await;
+            let records = Vec::from_iter(due.map(|(_, record)| record));
+            self.1.0 += records.len() as u64;
+            Ok(Batch { records, next: self.1 })
+        }
+
+        fn position(&self) -> Offset {
+            self.1
+        }
+    }
+
+    /// Returns the number of records in the first batch, if one arrives every `every_ms`. All are
+    /// part of an import, except the one at the offset `push`.
+    async fn first_batch(every_ms: u64, num_bytes: usize, push: Option<u64>) -> usize {
+        let arrival = |offset| {
+            let mark = (Some(offset) != push).then(|| (codec::IMPORT.to_owned(), "".into()));
+            let record = Record {
+                offset: Offset(offset),
+                key: "key".into(),
+                value: Some(vec![0; num_bytes].into()),
+                headers: mark.into_iter().collect(),
+                timestamp_ms: 0,
+            };
+            (Instant::now() + Duration::from_millis(every_ms * offset), record)
+        };
+        let reader = Arrivals((0..50).map(arrival).collect(), Offset(0));
+        let limits = crate::IndexerConfig::new("unused".into()).intake();
+        let limits = BatchLimits { large_import_bytes: 1, ..limits };
+        let mut collector = BatchCollector::new(Box::new(reader), limits);
+        collector.ready(Duration::ZERO).await.unwrap();
+        collector.take().iter().map(|batch| batch.records.len()).sum()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn slow_import_is_collected_until_the_batch_is_large_or_old() {
+        assert_eq!(first_batch(130, 200_000, None).await, 6);
+        assert_eq!(first_batch(130, 100, None).await, 16);
+        assert_eq!(first_batch(130, 1 << 20, None).await, 3, "a fast import does not wait longer");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn push_or_pause_closes_the_batch_of_a_slow_import() {
+        assert_eq!(first_batch(130, 100, Some(4)).await, 5);
+        assert_eq!(first_batch(400, 100, None).await, 1);
     }
 }

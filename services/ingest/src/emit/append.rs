@@ -1,8 +1,8 @@
 //! Appends batches to the change stream concurrently, and retries while the stream is unavailable.
 
 use super::{
-    backpressure::{Backpressure, Costs, record_cost},
-    budget::Reservation,
+    backpressure::Backpressure,
+    batcher::{Batch, Batcher, Outgoing},
 };
 use crate::{
     IngestConfig, IngestError,
@@ -20,16 +20,6 @@ use std::{
 };
 use tokio::sync::mpsc;
 
-/// The records for one path, ready to be appended.
-pub struct Outgoing {
-    /// The encoded records.
-    pub records: Vec<NewRecord>,
-    /// Total bytes of text, whether inline or in the object store.
-    pub text_bytes: u64,
-    /// Memory reserved for the records.
-    pub reservation: Reservation,
-}
-
 /// Appends records and tracks the watermarks of the acknowledged ones.
 pub struct Appender {
     log: Arc<dyn ChangeLog>,
@@ -41,15 +31,6 @@ pub struct Appender {
     backpressure: Option<Arc<Backpressure>>,
     generation: Generation,
     watermarks: Watermarks,
-}
-
-/// Records that are sent together.
-#[derive(Default)]
-struct Batch {
-    records: Vec<NewRecord>,
-    reservations: Vec<Reservation>,
-    text_bytes: u64,
-    costs: Costs,
 }
 
 impl Appender {
@@ -105,9 +86,10 @@ impl Appender {
     /// reach the stream after the call returns.
     pub async fn drain(
         &mut self,
-        mut outgoing: mpsc::Receiver<Outgoing>,
+        outgoing: mpsc::Receiver<Outgoing>,
         progress: &Progress,
     ) -> Result<(), IngestError> {
+        let mut batches = Batcher::new(outgoing, self.batch_bytes, self.has_backpressure());
         let mut in_flight = FuturesUnordered::new();
         let mut failure = None;
         let mut open = true;
@@ -120,41 +102,18 @@ impl Appender {
                     }
                     Err(error) => {
                         failure.get_or_insert(error);
-                        outgoing.close();
+                        batches.close();
                         open = false;
                     }
                 },
-                next = outgoing.recv(), if open && in_flight.len() < self.max_in_flight => match next {
-                    Some(first) => in_flight.push(self.send(self.gather(first, &mut outgoing))),
+                next = batches.next(), if open && in_flight.len() < self.max_in_flight => match next {
+                    Some(batch) => in_flight.push(self.send(batch)),
                     None => open = false,
                 },
                 else => break,
             }
         }
         failure.map_or(Ok(()), Err)
-    }
-
-    /// Builds a batch from the records that are ready, up to the size limit. Does not wait for
-    /// more, because records accumulate while other batches are in flight.
-    fn gather(&self, first: Outgoing, outgoing: &mut mpsc::Receiver<Outgoing>) -> Batch {
-        let mut batch = Batch::default();
-        let mut num_bytes = 0;
-        let mut next = Some(first);
-        while let Some(path) = next {
-            let path_bytes = path.records.iter().map(NewRecord::num_bytes).sum::<usize>();
-            // The record of a large text is tiny, but the indexer still has to index the text, and
-            // backpressure admits a batch as a whole.
-            num_bytes += path_bytes.max(usize::try_from(path.text_bytes).unwrap_or(usize::MAX));
-            if let Some(record) = path.records.last() {
-                *batch.costs.entry(record.partition).or_default() +=
-                    record_cost(path_bytes, path.text_bytes);
-            }
-            batch.records.extend(path.records);
-            batch.reservations.push(path.reservation);
-            batch.text_bytes += path.text_bytes;
-            next = if num_bytes < self.batch_bytes { outgoing.try_recv().ok() } else { None };
-        }
-        batch
     }
 
     /// Sends a batch and returns its watermarks. If the stream is unavailable, retries for the
@@ -228,31 +187,4 @@ fn acknowledge(progress: &Progress, batch: &Batch) {
 fn note_retry(error: &LogError) {
     metrics::counter!("ax_ingest_append_retries_total").increment(1);
     tracing::debug!(%error, "append failed; retrying");
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::emit::Budget;
-    use ax_changes::embedded::{EmbeddedConfig, EmbeddedLog};
-
-    #[tokio::test]
-    async fn texts_in_the_object_store_count_towards_the_size_of_a_batch() {
-        let folder = tempfile::tempdir().unwrap();
-        let log = EmbeddedLog::open(EmbeddedConfig::new(folder.path().join("log"), 1)).await;
-        let config = IngestConfig { batch_bytes: 1000, ..IngestConfig::default() };
-        let appender =
-            Appender::new(Arc::new(log.unwrap()), Arc::new(|| true), Generation::FIRST, &config);
-        let budget = Budget::new(1 << 20);
-        let path = || Outgoing {
-            records: Vec::new(),
-            text_bytes: 600,
-            reservation: budget.reserve(1).unwrap(),
-        };
-        let (sender, mut outgoing) = mpsc::channel(4);
-        for _ in 0..4 {
-            assert!(sender.try_send(path()).is_ok());
-        }
-        assert_eq!(appender.gather(path(), &mut outgoing).text_bytes, 1200);
-    }
 }

@@ -12,6 +12,7 @@
 
 mod append;
 mod backpressure;
+mod batcher;
 mod budget;
 mod contents;
 mod feed;

@@ -1,7 +1,8 @@
 //! The threads and channels that run one emission.
 
 use super::{
-    append::{Appender, Outgoing},
+    append::Appender,
+    batcher::Outgoing,
     budget::{Budget, Reservation},
     contents::Contents,
     feed::{NumPaths, feed},
