@@ -33,7 +33,6 @@ const IMPORT_BATCH_BYTES: usize = 8 << 20;
 /// to [`SLOW_IMPORT_BATCH_AGE`]. Otherwise, a slow disk or many small repositories would produce
 /// hundreds of tiny segments, each of which makes every later manifest more expensive.
 const SLOW_IMPORT_BATCH_BYTES: usize = 1 << 20;
-/// This is below [`IMPORT_GAP`], so that the import does not seem to end between two segments.
 const SLOW_IMPORT_BATCH_AGE: Duration = Duration::from_secs(2);
 /// An import has ended when none of its records has arrived for this long.
 pub(crate) const IMPORT_GAP: Duration = Duration::from_secs(3);
@@ -115,6 +114,11 @@ impl BatchCollector {
     /// Checks whether a large import is in progress.
     pub fn is_importing(&self) -> bool {
         self.imported_bytes() >= self.limits.large_import_bytes
+    }
+
+    /// Returns the time when the last record of a large import was read, while that import lasts.
+    pub fn last_import_at(&self) -> Option<Instant> {
+        self.import.filter(|_| self.is_importing()).map(|(_, at)| at)
     }
 
     fn imported_bytes(&self) -> usize {

@@ -197,6 +197,9 @@ impl Worker {
         self.announce_healthy(&link).await;
         let mut compaction = compaction::Scheduler::new(store.clone(), scratch, &self.config);
         loop {
+            if let Some(at) = intake.last_import_at() {
+                compaction.extend_import(at);
+            }
             compaction.start_due(&link.manifest);
             let warning = compaction.import_warning(&link.manifest);
             self.set_import_warning(&link, warning).await;

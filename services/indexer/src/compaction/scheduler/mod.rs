@@ -49,7 +49,7 @@ pub(crate) struct Scheduler {
     removals: RemovalPacer,
     /// The shard's position, and the time when it reached that position.
     quiet: Option<(Offset, Instant)>,
-    /// The newest provisional segment, and the time when it appeared.
+    /// The newest provisional segment, and the time of the import's last segment or record.
     import: Option<(SegmentId, Instant)>,
     /// The time of the next retry, idle merge, check after a removal, or end of an import.
     retry_at: Option<Instant>,
@@ -133,6 +133,13 @@ impl Scheduler {
         let retries = self.works().map(|work| work.backoff.next_retry(now));
         let timers = [settles_at, import_ends_at, admits_at];
         self.retry_at = retries.into_iter().chain(timers).flatten().min();
+    }
+
+    /// Records that the import was still sending records at `at`, which may have no segment yet.
+    pub fn extend_import(&mut self, at: Instant) {
+        if let Some((_, since)) = &mut self.import {
+            *since = at.max(*since);
+        }
     }
 
     /// Returns the time when the import counts as ended, unless it adds another segment first.

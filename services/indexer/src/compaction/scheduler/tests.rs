@@ -124,6 +124,17 @@ async fn provisional_segments_are_rewritten_together_when_the_import_ends() {
 }
 
 #[tokio::test]
+async fn import_has_not_ended_while_its_records_arrive() {
+    let (mut scheduler, _config, _folder) = scheduler().await;
+    let manifest = provisional(20);
+    scheduler.start_due(&manifest);
+    scheduler.import.as_mut().unwrap().1 -= IMPORT_GAP;
+    scheduler.extend_import(Instant::now());
+    scheduler.start_due(&manifest);
+    assert!(scheduler.queued.is_none() && scheduler.retry_at.is_some());
+}
+
+#[tokio::test]
 async fn import_whose_rewrite_keeps_failing_is_reported_until_it_is_replaced() {
     let (mut scheduler, _config, _folder) = scheduler().await;
     let stuck = provisional(2);
