@@ -24,7 +24,7 @@ const MAX_DEPTH: u32 = 160;
 /// Maximum number of steps for one name.
 const MAX_STEPS: u32 = 40_000;
 /// Maximum number of files that are parsed to choose among the indexed definitions of one name.
-const MAX_CANDIDATE_FILES: usize = 8;
+pub(crate) const MAX_CANDIDATE_FILES: usize = 8;
 
 pub(crate) type Memo<K, V> = RefCell<FxHashMap<K, V>>;
 

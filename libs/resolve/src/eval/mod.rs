@@ -46,8 +46,8 @@ impl Session<'_> {
         })
     }
 
-    fn qualified(&self, file: &Rc<File>, of: ExprId, name: Reference) -> Meaning {
-        let of = self.eval(file, of);
+    fn qualified(&self, file: &Rc<File>, qualifier: ExprId, name: Reference) -> Meaning {
+        let of = self.eval(file, qualifier);
         let found = self.member(&of, query(file, name));
         let unqualified = || self.lexical(name, Query { space: Space::Value, ..query(file, name) });
         match (name.space, file.dialect) {
@@ -68,6 +68,8 @@ impl Session<'_> {
             (Space::Field, Dialect::Java | Dialect::Cpp) if !found.is_found() => {
                 Meaning::best([found, unqualified()])
             }
+            (_, Dialect::Script) if self.is_own_global(&of, query(file, name)) => Meaning::Unknown,
+            (_, Dialect::Other) => self.other_member(qualifier, name, found, query(file, name)),
             _ => found,
         }
     }

@@ -59,7 +59,7 @@ impl Session<'_> {
             Dialect::C | Dialect::Cpp => self.c_global(at, query),
             Dialect::Go => self.go_global(query),
             Dialect::Java => self.java_global(query),
-            Dialect::Python => Meaning::standard(query.name),
+            Dialect::Python => python::builtin(query.name),
             Dialect::Rust => self.rust_global(query),
             Dialect::Script => self.script_global(query),
             Dialect::Other => self.other_global(query),

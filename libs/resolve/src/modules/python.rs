@@ -17,6 +17,22 @@ const STANDARD: &str = "__future__ abc argparse array ast asyncio base64 builtin
     json logging math mimetypes multiprocessing operator os pathlib pickle platform queue random re \
     select shlex shutil signal socket sqlite3 ssl stat string struct subprocess sys tempfile \
     textwrap threading time traceback types typing unittest urllib uuid warnings weakref xml zlib";
+/// The built-in names, except errors, warnings and special names such as `__file__`.
+const BUILTINS: &str = "BaseException BaseExceptionGroup Ellipsis Exception ExceptionGroup \
+    False GeneratorExit KeyboardInterrupt None NotImplemented StopAsyncIteration StopIteration \
+    SystemExit True abs aiter all anext any ascii basestring bin bool breakpoint bytearray bytes \
+    callable chr classmethod compile complex copyright credits delattr dict dir divmod enumerate \
+    eval exec exit filter float format frozenset getattr globals hasattr hash help hex id input \
+    int isinstance issubclass iter len license list locals long map max memoryview min next \
+    object oct open ord pow print property quit range raw_input repr reversed round set setattr \
+    slice sorted staticmethod str sum super tuple type unichr unicode vars xrange zip";
+
+/// Looks up a name that its module neither defines nor imports.
+pub(super) fn builtin(name: &str) -> Meaning {
+    let is_builtin = is_in(BUILTINS, name)
+        || ["Error", "Warning", "__"].iter().any(|ending| name.ends_with(ending));
+    if is_builtin { Meaning::standard(name) } else { Meaning::Unknown }
+}
 
 impl Session<'_> {
     pub(super) fn python_module(&self, file: &Rc<File>, path: &str) -> Value {

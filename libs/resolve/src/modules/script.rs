@@ -16,6 +16,7 @@ const MAX_PACKAGES: usize = 4;
 
 const NODE_MODULES: &str =
     "assert buffer child_process crypto events fs http https net os path stream url util zlib";
+const GLOBAL_OBJECTS: [&str; 4] = ["global", "globalThis", "self", "window"];
 /// Common global names, which are not looked up in the index.
 const GLOBALS: &str = "Array ArrayBuffer Awaited BigInt Boolean Buffer Date Error Exclude Extract \
     Function Infinity Iterable JSON Map Math NaN NonNullable Number Object Omit Parameters Partial \
@@ -191,9 +192,6 @@ impl Session<'_> {
     /// module.
     pub(super) fn script_global(&self, query: Query<'_>) -> Meaning {
         let from = query.from;
-        let is_module = |file: &File| {
-            file.defs.iter().any(|def| def.kind == Kind::Import || def.scope == EXPORT_SCOPE)
-        };
         if is_in(GLOBALS, query.name) {
             return Meaning::standard(query.name);
         }
@@ -213,7 +211,38 @@ impl Session<'_> {
         }));
         // A short name is more likely to be a type parameter that a syntax error has hidden.
         found.or_else(|| {
-            if query.name.len() > 2 { Meaning::standard(query.name) } else { Meaning::Unknown }
+            if query.name.len() <= 2 || self.may_define_global(query) {
+                return Meaning::Unknown;
+            }
+            Meaning::Value(Value::library("the global environment", query.name))
         })
     }
+
+    /// Checks whether `of` is the global object, and the repository may add this member to it.
+    pub(crate) fn is_own_global(&self, of: &Value, query: Query<'_>) -> bool {
+        of.as_library().is_some_and(|object| GLOBAL_OBJECTS.contains(&&*object.name))
+            && self.may_define_global(query)
+    }
+
+    /// Checks whether a plain script declares the name, or any file assigns it as in `window.name`.
+    fn may_define_global(&self, query: Query<'_>) -> bool {
+        let Query { from, name, .. } = query;
+        let mut found = self.candidates(name, Some(&from.id.repo), &from.id, from);
+        found.retain(|found| {
+            found.container.as_deref().is_none_or(|it| GLOBAL_OBJECTS.contains(&it))
+        });
+        self.files_with(found.clone()).any(|file| {
+            let lines = found.iter().filter(|it| it.file == file.id);
+            let mut lines =
+                lines.filter_map(|it| Some(file.line(file.name_at(it.position)?.start)));
+            !is_module(&file) && !file.named_in(FILE_SCOPE, name).is_empty()
+                || lines.any(|line| {
+                    GLOBAL_OBJECTS.iter().any(|of| line.contains(&format!("{of}.{name}")))
+                })
+        })
+    }
+}
+
+fn is_module(file: &File) -> bool {
+    file.defs.iter().any(|def| def.kind == Kind::Import || def.scope == EXPORT_SCOPE)
 }

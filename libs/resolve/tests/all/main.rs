@@ -5,6 +5,7 @@ mod fixture;
 mod go;
 mod java;
 mod limits;
+mod other;
 mod python;
 mod requests;
 mod rust;

@@ -124,3 +124,13 @@ def run(factory: Type[Node]):
 "#,
     );
 }
+
+#[test]
+fn undefined_name_is_external_only_if_it_is_built_in() {
+    check(
+        "
+--- main.py
+print«!»(KeyError«!», __file__«!», injected«?»)
+",
+    );
+}

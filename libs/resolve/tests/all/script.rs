@@ -100,3 +100,18 @@ function run(state: States[keyof States], renamed: Renamed, job: Parameters<type
 "#,
     );
 }
+
+#[test]
+fn global_that_the_repository_defines_is_not_external() {
+    check("
+--- globals.js
+window.track = function () {};
+globalThis.report = function report() {};
+export function fetch() {}
+--- legacy.js
+function helper() {}
+--- main.js
+import './globals.js';
+export const all = [track«?»(), report«?»(), window.track«?»(), helper«?»(), fetch«!»(), window.fetch«!»()];
+");
+}

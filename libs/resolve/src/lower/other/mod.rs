@@ -2,28 +2,34 @@
 //! Parameters, local variables and qualifiers are recognised by the conventions that most grammars
 //! share.
 
+mod types;
+
 use std::collections::{HashMap, HashSet};
 
 use ax_syntax::{Definition, outline};
 
 use super::{Builder, Node};
-use crate::model::{Expr, ExprId, Kind, ScopeId, Space, Span, UNKNOWN};
+use crate::model::{DefId, Expr, ExprId, Kind, ScopeId, Space, Span, UNKNOWN};
 
 pub(super) fn lower(b: &mut Builder<'_>, root: Node<'_>, _: ExprId) -> ExprId {
     let outline = outline(b.model.language, b.source.as_bytes(), &b.budget).ok().flatten();
     let definitions = outline.map(|outline| outline.definitions).unwrap_or_default();
     let by_start = definitions.iter().map(|found| (found.start as u32, found)).collect();
-    Reader { definitions: by_start, open: Vec::new(), locals: HashSet::new(), previous: None }
-        .read(b, root);
+    Reader { definitions: by_start, ..Reader::default() }.read(b, root);
     UNKNOWN
 }
 
+#[derive(Default)]
 struct Reader<'d> {
     definitions: HashMap<u32, &'d Definition>,
     /// The ends of the definitions around the current position.
     open: Vec<u32>,
     /// The local names that are defined so far, with their scopes.
-    locals: HashSet<(ScopeId, String)>,
+    locals: HashMap<(ScopeId, String), DefId>,
+    /// The names whose declared type no longer applies in a scope.
+    retyped: HashSet<(ScopeId, String)>,
+    /// The variable whose type is still ahead, and the offset at which the type's name ends.
+    untyped: Option<(DefId, u32)>,
     /// The most recent name, which may qualify the next one.
     previous: Option<(Span, ExprId)>,
 }
@@ -36,10 +42,18 @@ impl Reader<'_> {
             // PHP's `$count` is not the method `count`.
             if node.first().is_some() && node.kind() != "variable_name" {
                 self.read(b, node);
+            } else if node.kind() == "implicit_parameter" {
+                self.retyped.insert((b.scope, text.to_owned()));
             } else if is_name(node.kind()) && !text.contains(char::is_whitespace) {
                 let is_declared = node.role() == "name" || index == 0 && node.role().is_empty();
                 let is_implicit = has_implicit_locals && declares_implicitly(parent, node, text);
-                self.name(b, node, local_kind(parent.kind(), is_declared), is_implicit);
+                self.name(
+                    b,
+                    node,
+                    parent.kind(),
+                    local_kind(parent.kind(), is_declared),
+                    is_implicit,
+                );
             }
         }
     }
@@ -48,6 +62,7 @@ impl Reader<'_> {
         &mut self,
         b: &mut Builder<'_>,
         node: Node<'_>,
+        parent: &str,
         local: Option<Kind>,
         is_implicit: bool,
     ) {
@@ -66,22 +81,65 @@ impl Reader<'_> {
             );
             let line = whole.of(b.source).lines().next().unwrap_or_default();
             b.def(id).header_end = whole.start + line.len() as u32;
+            if matches!(b.def(id).kind, Kind::Field | Kind::Variable | Kind::Constant) {
+                self.find_type(b, id, span);
+            }
             if self.open.len() < super::tree::MAX_DEPTH {
                 b.scope = b.scoped(Some(id), |b| b.scope);
                 self.open.push(whole.end);
             }
-        } else if let Some(kind) = local.filter(|_| !self.open.is_empty()) {
-            self.locals.insert((b.scope, b.text(node).to_owned()));
-            b.define(node, kind, node);
-        } else if is_implicit
-            && !self.open.is_empty()
-            && self.locals.insert((b.scope, b.text(node).to_owned()))
-        {
-            b.define(node, Kind::Variable, node);
-        } else {
-            let of = self.qualifier(b, span);
-            self.previous = Some((span, b.refer(of, span, Space::Any)));
+            return;
         }
+        let key = (b.scope, b.text(node).to_owned());
+        let known = self.locals.get(&key).copied();
+        // Blocks have no scopes here, so a name that is bound twice may have either type.
+        if let Some(id) = known
+            && (local.is_some() || is_implicit && types::is_assigned(b.source, span))
+        {
+            b.def(id).value = UNKNOWN;
+        }
+        let kind = local.or((is_implicit && known.is_none()).then_some(Kind::Variable));
+        if let Some(kind) = kind.filter(|_| !self.open.is_empty()) {
+            let id = b.define(node, kind, node);
+            if self.locals.insert(key, id).is_none() {
+                self.find_type(b, id, span);
+            }
+        } else {
+            self.refer(b, span, parent);
+        }
+    }
+
+    /// Records the use of a name, which may be the type of a variable or qualify the next name.
+    fn refer(&mut self, b: &mut Builder<'_>, span: Span, parent: &str) {
+        let (of, key) = (self.qualifier(b, span), (b.scope, span.of(b.source).to_owned()));
+        let expr = b.refer(of, span, Space::Any);
+        if let Some((id, _)) = self.untyped.take_if(|(_, end)| *end == span.end) {
+            b.def(id).value = b.add(Expr::Instance(expr));
+        }
+        let is_variable = of.is_none() && !key.1.starts_with(char::is_uppercase);
+        if is_variable
+            && (types::may_change_type(b.source, span, parent)
+                || self.leading_type(b, span).is_some())
+        {
+            self.retyped.insert(key.clone());
+        }
+        let is_retyped = is_variable && self.retyped.contains(&key);
+        self.previous = Some((span, if is_retyped { UNKNOWN } else { expr }));
+    }
+
+    /// Gives a variable the type that precedes its name, or waits for the type that follows it.
+    fn find_type(&mut self, b: &mut Builder<'_>, id: DefId, name: Span) {
+        if let Some(declared) = self.leading_type(b, name) {
+            b.def(id).value = b.add(Expr::Instance(declared));
+        } else {
+            let end = types::trailing_type_end(b.model.language.name, b.source, name);
+            self.untyped = end.map(|end| (id, end));
+        }
+    }
+
+    fn leading_type(&self, b: &Builder<'_>, name: Span) -> Option<ExprId> {
+        let (span, expr) = self.previous?;
+        types::is_leading_type(b.model.language.name, b.source, span, name).then_some(expr)
     }
 
     /// Returns the expression before the `.`, `::` or `->` that precedes a name.
