@@ -34,6 +34,12 @@ def is_listening(port: int) -> bool:
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
+def is_fully_loaded(node: QueryNode) -> bool:
+    """A new node is ready while it still reads on demand, and downloads its shards only after a pause."""
+    lines = node.api.request("/metrics").decode().splitlines()
+    return not any(float(line.split()[-1]) for line in lines if line.startswith("ax_query_on_demand_segments"))
+
+
 class Cluster:
     """Uses etcd, Kafka and a store in a directory. tests/cluster/cluster.sh is limited to two query nodes."""
 
@@ -105,8 +111,9 @@ class Cluster:
             say(f"{stage.size}: measuring CPU time per query; shards: {self.num_shards}, query nodes: {num_nodes}")
             self.resize(num_nodes)
             daemons = [node.daemon for node in self.nodes]
-            self.deployment.settle([*self.writers, *daemons], IDLE_CORES)
             self.deployment.wait_until("the shards have moved", lambda: self.is_balanced(stage), 0.5)
+            self.deployment.wait_until("the shards are loaded", lambda: all(map(is_fully_loaded, self.nodes)), 0.5)
+            self.deployment.settle([*self.writers, *daemons], IDLE_CORES)
             figures: Figures = {"nodes with shards": len(set(self.serving_nodes(self.nodes[0].api).values()))}
             idle_cores = self.deployment.cores_used(daemons, MIN_SECONDS)
             figures["idle, % of a core"] = 100 * idle_cores
