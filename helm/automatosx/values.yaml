@@ -36,6 +36,8 @@ secrets:
   ingest: {}
   # -- `client_secret`. Only pods that serve searches receive it
   oidc: {}
+  # -- `smtp_password`. Only pods that serve searches receive it
+  monitors: {}
 
 # -- Token required for write operations, such as adding repositories. With `signIn`, it also grants read access to
 # everything, and must have at least 20 characters.
@@ -87,6 +89,16 @@ repositories: []
 repositoriesJob:
   # -- Run the job even if the list is empty. Only needed to remove the last repository with Argo CD, `helm template` or `helm
   # rollback`, which cannot see the previous state
+  always: false
+  backoffLimit: 10
+  activeDeadlineSeconds: 600
+
+# -- Monitors, using the keys in docs/guides/monitors.md, such as `[{name: old-api, query: legacy_charge, emails:
+# [team@example.com]}]`. They see all repositories. Allow their targets in `config.monitors` and `networkPolicy.egress`.
+monitors: []
+
+# -- The job that saves `monitors`. It has the same settings as `repositoriesJob`.
+monitorsJob:
   always: false
   backoffLimit: 10
   activeDeadlineSeconds: 600
@@ -174,7 +186,7 @@ metrics:
     annotations: {}
 
 # -- Settings for the pods of all roles. A role's settings of the same name override them, except that lists are
-# concatenated. `hookPods` lists the settings that also apply to the repositories job and the test.
+# concatenated. `hookPods` lists the settings that also apply to the jobs and the test.
 pods:
   labels: {}
   annotations: {}
@@ -212,7 +224,7 @@ pods:
     readOnlyRootFilesystem: true
     capabilities: {drop: [ALL]}
 
-# -- Overrides for the pods of the repositories job and of `helm test`: `labels`, `annotations`, `priorityClassName`,
+# -- Overrides for the pods of the jobs and of `helm test`: `labels`, `annotations`, `priorityClassName`,
 # `affinity`, `env`, `volumes` and `volumeMounts`. From `pods`, they inherit labels, annotations, security contexts, DNS
 # settings, the priority and runtime classes, and node selection, but no requests to inject a sidecar.
 hookPods: {}

@@ -5,6 +5,8 @@ use std::path::Path;
 const FILES: &[&str] = &[
     "ax/access/v1/access.proto",
     "ax/changes/v1/changes.proto",
+    "ax/changes/v1/commits.proto",
+    "ax/cluster/v1/history.proto",
     "ax/cluster/v1/purge.proto",
     "ax/cluster/v1/replication.proto",
     "ax/cluster/v1/snapshot.proto",
@@ -12,11 +14,13 @@ const FILES: &[&str] = &[
     "ax/connections/v1/connections.proto",
     "ax/jobs/v1/jobs.proto",
     "ax/manifest/v1/manifest.proto",
+    "ax/monitors/v1/monitors.proto",
     "ax/plugins/v1/plugins.proto",
     "ax/scip/v1/stored.proto",
     "ax/search/v1/answer.proto",
     "ax/search/v1/explain.proto",
     "ax/search/v1/history.proto",
+    "ax/search/v1/lines.proto",
     "ax/search/v1/navigate.proto",
     "ax/search/v1/readable.proto",
     "ax/search/v1/search.proto",
@@ -48,6 +52,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .field_attribute("Outcome.purge", unless("Option::is_none"))
         .field_attribute("ConnectionSettings.include_paths", unless("Vec::is_empty"))
         .field_attribute("ConnectionSettings.exclude_paths", unless("Vec::is_empty"))
+        .field_attribute("ConnectionSettings.history", unless("String::is_empty"))
+        .field_attribute(
+            "ConnectionSettings.history",
+            r#"#[serde(deserialize_with = "crate::text_or_number")]"#,
+        )
+        .boxed(".ax.search.v1.FileMatch.history")
         .btree_map(".ax.connections")
         .message_attribute(".ax.connections", AS_JSON)
         .message_attribute(".ax.access.v1.Grant", AS_JSON)

@@ -36,6 +36,7 @@ class Server:
     address: str
     import_seconds: float
     import_cpu_seconds: float
+    pid: int
 
 
 def get(address: str, path: str) -> Any:
@@ -85,7 +86,7 @@ def serve(binary: str, repository: str) -> Iterator[Server]:
                 time.sleep(POLL_SECONDS)
             seconds = time.monotonic() - started
             wait_until_idle(process.pid)
-            yield Server(address, seconds, cpu_seconds(process.pid))
+            yield Server(address, seconds, cpu_seconds(process.pid), process.pid)
         finally:
             process.terminate()
             process.wait()

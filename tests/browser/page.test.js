@@ -353,13 +353,39 @@ visit("filters, repositories, languages and names are suggested", "/", {}, async
 
 visit("examples search; searches are remembered and saved", "/", {}, async ({ page, press, follow, open, texts }) => {
   await follow(() => page.click("text=sym:main"));
-  await page.click("#save");
+  await follow(() => page.click("#save"));
+  await follow(() => page.click("main form button"));
   await page.fill("#q", "<b>x</b>");
   await follow(() => press("Enter"));
   await open("/");
-  assert.deepEqual(await texts("#searches a"), ["sym:main", "<b>x</b>", "sym:main"]);
+  assert.deepEqual(await texts("#searches a"), ["<b>x</b>", "sym:main"]);
   await page.click("text=Clear recent");
-  assert.deepEqual(await texts("#searches a"), ["sym:main"]);
+  assert.deepEqual(await texts("#searches a"), []);
+  assert.deepEqual(await texts("#saved a"), ["sym:main", "All saved searches…"]);
+});
+
+visit("the Diffs tab finds a removed line, and leads to its commit", "/?q=unknown", {}, async ({ page, see, follow }) => {
+  execFileSync(process.env.AX_BIN, ["repos", "add", `${folder}/bank`, "--history", "all", "--wait", "--server", server.base]);
+  await follow(() => page.click(".tabs a:text-is('Diffs')"));
+  assert.equal(await page.locator("main mark:text-is('unknown')").count(), 2);
+  await follow(() => page.click("main a:text-is('Move')"));
+  await see("main :text('// Moved.')");
+});
+
+visit("a monitor is previewed, added and removed, and lists its events", "/monitors", {}, async ({ page, see, press, follow }) => {
+  await page.fill("main [name=q]", "Vault repo:teller");
+  await follow(() => press("Enter"));
+  await see("#summary:has-text('1 of 1 recent commit')");
+  await follow(() => page.click("text=Add this monitor"));
+  await page.fill("main [name=name]", "<b>vaults</b>");
+  await follow(() => press("Enter"));
+  await see("h1:has-text('<b>vaults</b>')");
+  commit("teller", "Explain", { "notes.txt": "Vault\n" });
+  await eventually("the event", () => page.reload().then(() => page.locator("td:has-text('1 matching line added')").count()));
+  assert.deepEqual(await violations(page), []);
+  await follow(() => page.click("a:text-is('Remove')"));
+  await follow(() => page.click("main form button"));
+  await see("text=The monitor was removed.");
 });
 
 visit("without scripts", "/", { javaScriptEnabled: false }, async ({ page, see, press, follow }) => {
@@ -378,6 +404,7 @@ const EVERY_PAGE = [
   "/", "/?q=parse_config+lang:rust", "/?q=needle+select:repo", "/?q=lnag:c", "/?q=NEEDLE", "/symbols?q=parse", "/files?q=conf",
   "/name?symbol=parse_config", "/tree?repo=shop", "/log?repo=shop&path=src/main.rs", `${FILE}&blob=${"1".repeat(40)}`,
   "/log?repo=shop", "/commit?repo=shop", "/compare?repo=shop&base=HEAD~", "/compare?repo=shop&base=missing",
+  "/?q=type:diff+Lock", "/?q=type:commit+Begin", "/monitors", "/monitors/add", "/monitors/preview?q=Lock", "/saved",
   "/trend", "/trend?q=lock", "/trend?q=lock&since=soon", "/?q=parse_config+rev:main~0",
   "/file?repo=shop&path=src/main.rs&q=parse&blame=true",
 ];

@@ -76,6 +76,7 @@ install_network() {
 
 # ripgrep is the oracle that search results are compared with; setpriv (util-linux) ties a server's
 # life to its test's. Vim and Neovim run the recipes of the editor guides, and script (bsdutils) provides a terminal for the pager.
+# aiosmtpd receives the email of monitors.
 install_tools() {
   has rg || packages '5 s' ripgrep
   has git || packages '10 s' git
@@ -83,6 +84,7 @@ install_tools() {
   has vim || packages '10 s' vim
   has nvim || packages '10 s' neovim
   has script || packages '5 s' bsdutils
+  /usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || packages '5 s' python3-aiosmtpd
 }
 
 # What `ax perf inspect` samples with. Its test does without where there is none, as in some containers.

@@ -376,6 +376,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="AxSnapshotFailing",namespace="b"}', value: 1}
 
+  - name: a monitor's event waits for over an hour, and a history cannot be indexed
+    interval: 1m
+    input_series:
+      - {series: 'ax_query_monitor_queue_age_seconds', values: '0+60x70'}
+      - {series: 'ax_ingest_history_failures_total', values: '0x30 1+1x40'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 55m, exp_samples: []}
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="AxMonitorsLate"}', value: 1}
+          - {labels: '{alertname="AxIngestFailing"}', value: 1}
+
   - name: certificates end in 30 days, in 10, and tomorrow
     interval: 1m
     input_series:

@@ -134,6 +134,13 @@ groups:
         annotations:
           summary: Ingest keeps failing with {{ $labels.code }}, so pushes to a repository are not indexed
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxIngestFailing.md
+      - alert: AxIngestFailing
+        expr: sum by (namespace) (increase(ax_ingest_history_failures_total[15m])) > 0
+        for: 30m
+        labels: {severity: ticket, code: AX-A015}
+        annotations:
+          summary: Ingest keeps failing to index the history of a repository
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxIngestFailing.md
 
       # Indexers retry within five minutes. The shard is not stalled, so AxShardBlocked does not fire.
       - alert: AxCompactionFailing
@@ -194,6 +201,13 @@ groups:
         annotations:
           summary: etcd has grown to {{ $value | humanize1024 }}B, and will reject writes at its quota (2 GiB by default)
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxEtcdFull.md
+
+      - alert: AxMonitorsLate
+        expr: max by (namespace) (ax_query_monitor_queue_age_seconds) > 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: An event of a monitor has been waiting for delivery for {{ $value | humanizeDuration }}
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxMonitorsLate.md
 
       - alert: AxSnapshotFailing
         expr: max by (namespace) (ax_coordinator_snapshot_failing) == 1

@@ -1,5 +1,5 @@
 {{/*
-The settings of the repositories job and the test as YAML: a part of `pods`, overridden by `hookPods`. Helm waits for
+The settings of the jobs and the test as YAML: a part of `pods`, overridden by `hookPods`. Helm waits for
 these pods, so they inherit nothing that could keep them from starting or finishing. That excludes sidecars, requests
 to inject a sidecar, the roles' volumes and variables, and affinity to other pods.
 */}}
@@ -34,12 +34,12 @@ annotations: {{- toYaml . | nindent 2 }}
 
 {{/*
 The spec of a pod that runs a client command against this release. Takes a dict with `root`, `args`, and an optional
-`configMap`, which is mounted at /etc/automatosx/repositories.
+`volume`, which is mounted at /etc/automatosx/ under the name of its `component`.
 */}}
 {{- define "automatosx.client" -}}
 {{- $root := .root }}{{ $pods := $root.Values.pods }}
 {{- $own := include "automatosx.hookSettings" $root | fromYaml }}
-restartPolicy: {{ ternary "OnFailure" "Never" (hasKey . "configMap") }}
+restartPolicy: {{ ternary "OnFailure" "Never" (hasKey . "volume") }}
 automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext: {{- toYaml $pods.securityContext | nindent 2 }}
@@ -72,17 +72,17 @@ containers:
     securityContext: {{- toYaml $pods.containerSecurityContext | nindent 6 }}
     resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 256Mi}}
     volumeMounts:
-      {{- with .configMap }}
-      - {name: repositories, mountPath: /etc/automatosx/repositories, readOnly: true}
+      {{- if .volume }}
+      - {name: {{ .component }}, mountPath: /etc/automatosx/{{ .component }}, readOnly: true}
       {{- end }}
       {{- if $root.Values.certificates.query.existingSecret }}
       - {name: certificates, mountPath: /etc/automatosx/certificates, readOnly: true}
       {{- end }}
       {{- with $own.volumeMounts }}{{ toYaml . | nindent 6 }}{{ end }}
 volumes:
-  {{- with .configMap }}
-  - name: repositories
-    configMap: {name: {{ . }}}
+  {{- if .volume }}
+  - name: {{ .component }}
+    {{- toYaml .volume | nindent 4 }}
   {{- end }}
   {{- with $root.Values.certificates.query.existingSecret }}
   - name: certificates

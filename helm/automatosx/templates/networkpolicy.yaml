@@ -137,10 +137,10 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "automatosx.labels" (list . "test") | nindent 4 }}
 spec:
-  {{- /* The repositories job and the test connect to the search service, and accept no connections. */}}
+  {{- /* The jobs and the test connect to the search service, and accept no connections. */}}
   podSelector:
     matchLabels: {{- include "automatosx.selector" (list . "") | nindent 6 }}
-    matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: [repositories, test]}]
+    matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: [repositories, monitors, test]}]
   policyTypes: [Ingress, Egress]
   egress:
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]

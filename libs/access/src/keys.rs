@@ -71,6 +71,13 @@ impl Keys {
             holder => Ok(holder),
         }
     }
+
+    /// Returns the holder with this name, unless its key has expired.
+    pub fn named(&self, name: &str, now_ms: i64) -> Option<&Holder> {
+        self.0
+            .values()
+            .find(|it| it.name == name && it.expires_at_ms.is_none_or(|end| end > now_ms))
+    }
 }
 
 impl Holder {

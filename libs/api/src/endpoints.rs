@@ -8,6 +8,10 @@ use crate::{
     cluster::{DrainBody, DrainedBody, DrainingBody, GenerationsBody, RebuildsBody},
     connections::{ConnectionBody, ConnectionsBody, NewConnection},
     history::{BlameBody, CommitsBody, DiffBody},
+    monitors::{
+        MonitorBody, MonitorDetails, MonitorPreview, MonitorsBody, NewMonitor, NewSavedSearch,
+        SavedSearchBody, SavedSearchesBody,
+    },
     navigate::{
         DefinitionsBody, HoverBody, ImplementationsBody, OutlineBody, ReferencesBody, SymbolsBody,
     },
@@ -100,6 +104,24 @@ crate::endpoints! {
     GET_SET: "getSet", Get "/api/v1/sets/{set}", () => SetDetails;
     /// Remove a repository set
     REMOVE_SET: "removeSet", Delete "/api/v1/sets/{set}", () => SetBody;
+    /// List your monitors, or all monitors if you are an admin
+    LIST_MONITORS: "listMonitors", Get "/api/v1/monitors", () => MonitorsBody;
+    /// Add or replace a monitor
+    ADD_MONITOR: "addMonitor", Post "/api/v1/monitors", NewMonitor => MonitorBody;
+    /// Get a monitor and its latest events
+    GET_MONITOR: "getMonitor", Get "/api/v1/monitors/{monitor}", () => MonitorDetails;
+    /// Remove a monitor
+    REMOVE_MONITOR: "removeMonitor", Delete "/api/v1/monitors/{monitor}", () => MonitorBody;
+    /// List the recent commits that a monitor would have matched
+    PREVIEW_MONITOR: "previewMonitor", Get "/api/v1/monitor-preview", () => MonitorPreview;
+    /// List your saved searches and the shared ones
+    LIST_SAVED_SEARCHES: "listSavedSearches", Get "/api/v1/saved-searches", () => SavedSearchesBody;
+    /// Add or replace a saved search
+    ADD_SAVED_SEARCH: "addSavedSearch", Post "/api/v1/saved-searches",
+        NewSavedSearch => SavedSearchBody;
+    /// Remove a saved search
+    REMOVE_SAVED_SEARCH: "removeSavedSearch", Delete "/api/v1/saved-searches/{search}",
+        () => SavedSearchBody;
     /// List code host connections
     LIST_CONNECTIONS: "listConnections", Get "/api/v1/connections", () => ConnectionsBody;
     /// Add or replace a connection

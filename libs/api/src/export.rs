@@ -1,5 +1,6 @@
 //! Search results as CSV or JSON Lines. The web UI and `ax search --export` write the same bytes.
 
+use crate::history_search::CommitMatchBody;
 use crate::search::{FileBody, GroupBody, LineBody};
 use serde::Serialize;
 
@@ -44,13 +45,65 @@ pub enum Row<'a> {
     },
     /// The counts for one repository, language or tag of a `select:` query.
     Group(&'a GroupBody),
+    /// A matching line or file of a commit, or a commit without either.
+    Change(ChangeRow<'a>),
 }
 
 /// Returns one row for each matching line of `file`, or a single row if it has none.
 pub fn rows(file: &FileBody) -> Vec<Row<'_>> {
+    if let Some(found) = &file.history {
+        return change_rows(file, found).into_iter().map(Row::Change).collect();
+    }
     let matching = file.lines.iter().filter(|line| !line.ranges.is_empty());
     let found: Vec<Row<'_>> = matching.map(|line| match_row(file, Some(line))).collect();
     if found.is_empty() { vec![match_row(file, None)] } else { found }
+}
+
+/// A row of a history search.
+#[derive(Debug, Clone, Default, Serialize)]
+pub struct ChangeRow<'a> {
+    repo: &'a str,
+    commit: &'a str,
+    date: String,
+    author: &'a str,
+    subject: &'a str,
+    path: &'a str,
+    /// `added`, `removed`, `message`, or empty if the row has no line.
+    change: &'static str,
+    line: Option<u64>,
+    text: Option<&'a str>,
+    cut: bool,
+}
+
+fn change_rows<'a>(result: &'a FileBody, found: &'a CommitMatchBody) -> Vec<ChangeRow<'a>> {
+    let commit = ChangeRow {
+        repo: &result.repo,
+        commit: &result.commit,
+        date: ax_common::dates::format(result.committed_at_ms),
+        author: &found.author,
+        subject: &found.subject,
+        ..ChangeRow::default()
+    };
+    let row = |path, change, line: &'a LineBody| ChangeRow {
+        path,
+        change,
+        line: Some(line.number),
+        text: Some(&line.text),
+        cut: line.cut,
+        ..commit.clone()
+    };
+    let mut rows: Vec<_> = found.message.iter().map(|line| row("", "message", line)).collect();
+    for file in &found.files {
+        rows.extend(
+            file.lines.is_empty().then(|| ChangeRow { path: &file.path, ..commit.clone() }),
+        );
+        rows.extend(
+            file.lines
+                .iter()
+                .map(|it| row(&file.path, if it.removed { "removed" } else { "added" }, &it.line)),
+        );
+    }
+    if rows.is_empty() { vec![commit] } else { rows }
 }
 
 fn match_row<'a>(file: &'a FileBody, line: Option<&'a LineBody>) -> Row<'a> {
@@ -69,15 +122,18 @@ impl FileBody {
     /// Checks whether `lines` has some of the file's matching lines, but not all of them.
     pub fn has_more_lines(&self) -> bool {
         let num_listed = self.lines.iter().filter(|line| !line.ranges.is_empty()).count() as u64;
-        num_listed > 0 && self.num_matched_lines > num_listed
+        num_listed > 0 && self.num_matched_lines > num_listed || self.omitted_changes().is_some()
     }
 }
 
 impl Format {
     /// Returns the text that precedes the rows. `has_groups` selects the columns of [`Row::Group`].
-    pub fn header(self, has_groups: bool) -> String {
+    pub fn header(self, has_groups: bool, is_history: bool) -> String {
         match self {
             Self::Csv if has_groups => format!("{BOM}name,num_files,num_lines\r\n"),
+            Self::Csv if is_history => {
+                format!("{BOM}repo,commit,date,author,subject,path,change,line,text,cut\r\n")
+            }
             Self::Csv => format!("{BOM}repo,path,branches,language,line,text,cut\r\n"),
             Self::JsonLines => String::new(),
         }
@@ -103,6 +159,21 @@ fn csv_row(row: &Row<'_>) -> String {
             let line = line.map(|number| number.to_string()).unwrap_or_default();
             let text = text_cell(text.unwrap_or_default());
             format!("{names},{line},{text},{cut}\r\n")
+        }
+        Row::Change(row @ ChangeRow { date, change, cut, .. }) => {
+            let cells = [
+                row.repo,
+                row.commit,
+                row.author,
+                row.subject,
+                row.path,
+                row.text.unwrap_or_default(),
+            ];
+            let [repo, commit, author, subject, path, text] = cells.map(text_cell);
+            let line = row.line.map(|number| number.to_string()).unwrap_or_default();
+            format!(
+                "{repo},{commit},{date},{author},{subject},{path},{change},{line},{text},{cut}\r\n"
+            )
         }
         Row::Group(group) => {
             format!("{},{},{}\r\n", text_cell(&group.name), group.num_files, group.num_lines)

@@ -29,6 +29,8 @@ pub mod explain;
 pub mod export;
 pub mod health;
 pub mod history;
+pub mod history_search;
+pub mod monitors;
 pub mod navigate;
 pub mod params;
 pub mod patch;

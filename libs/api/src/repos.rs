@@ -39,6 +39,9 @@ pub struct KnownRepository {
     pub include_paths: Vec<String>,
     /// Globs of the files that are not indexed.
     pub exclude_paths: Vec<String>,
+    /// The state of the history index. Absent if the history is not indexed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub history: Option<crate::history_search::HistoryIndexBody>,
     /// The first 50 files and directories that an exclude glob or an ignore file left out. Empty if
     /// the caller may not read the repository.
     pub excluded: Vec<ExcludedPathBody>,
@@ -197,6 +200,14 @@ pub struct RegisterBody {
     /// Globs of the files to leave out. Null leaves the list unchanged, unless `declared` is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exclude_paths: Option<Vec<String>>,
+    /// The commits to index for history search: `all`, `off` or a number. Empty leaves the setting
+    /// unchanged, unless `declared` is set.
+    #[serde(
+        default,
+        skip_serializing_if = "String::is_empty",
+        deserialize_with = "ax_proto::text_or_number"
+    )]
+    pub history: String,
     /// Whether a plain directory's ignore files, such as `.gitignore`, apply. Null leaves the value
     /// unchanged, and means true for a new repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]

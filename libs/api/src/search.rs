@@ -33,6 +33,9 @@ pub struct FileBody {
     /// empty.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub commit: String,
+    /// Set if the result is a commit. `commit` then has its ID, and `path` and `lines` are empty.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub history: Option<crate::history_search::CommitMatchBody>,
     /// Path of the file within the repository.
     pub path: String,
     /// Language of the file. Empty if unknown.

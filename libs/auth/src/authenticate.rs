@@ -204,7 +204,7 @@ impl Gate {
 
     /// Returns the caller for the owner of a key or session, with the owner's current permissions
     /// narrowed to the credential's scope and repositories.
-    fn owner_caller(
+    pub(super) fn owner_caller(
         &self,
         records: &AccessRecords,
         (id, made_at_ms): (&str, i64),

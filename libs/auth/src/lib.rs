@@ -29,6 +29,7 @@ mod keys;
 mod mcp;
 mod oauth;
 mod oidc;
+mod owners;
 mod people;
 mod permissions;
 mod proxy;

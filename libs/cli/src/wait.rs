@@ -52,6 +52,7 @@ pub async fn wait_until_applied(
     let (mut failures, mut obstacles) = (Failures::default(), Obstacles::new());
     let mut repo = wait_until_known(api, name).await?;
     loop {
+        let history = repo.history.clone();
         let progress = &current_progress(repo.body, registration_number).unwrap_or_default();
         bar.set_length(progress.files_total.max(1));
         bar.set_position(progress.files_done);
@@ -71,7 +72,14 @@ pub async fn wait_until_applied(
                 return Err(import_failed(name, &failure));
             }
         }
-        if phase == "done" && has_reached(api, &progress.version).await? {
+        let history = history.filter(|_| phase == "done");
+        if let Some(failed) = history.as_ref().filter(|history| !history.failure.is_empty()) {
+            bar.finish_and_clear();
+            return Err(import_failed(name, &failed.warning().unwrap_or_default()));
+        }
+        if let Some(pending) = history.and_then(|history| history.pending()) {
+            bar.set_message(pending);
+        } else if phase == "done" && has_reached(api, &progress.version).await? {
             bar.finish_and_clear();
             return Ok(());
         }

@@ -8,7 +8,7 @@ use crate::{Cluster, Generations, Member, Role, jobs::job::Task};
 use ax_model::{Code, CodedError, Generation, Tokenizer};
 
 /// The feature level of this release. See `ax.cluster.v1.Member` for the meaning of each level.
-pub const LEVEL: u32 = 5;
+pub const LEVEL: u32 = 6;
 /// Level required for jobs and drains.
 const JOBS: u32 = 1;
 /// Level required for code host connections.
@@ -21,8 +21,15 @@ pub(crate) const CONFIRMED_DRAINS: u32 = 3;
 pub const PLUGINS: u32 = 4;
 /// Level required for purges. Older processes would retain their copies and reindex the content.
 const PURGES: u32 = 5;
+/// Level required for the history index and for monitors.
+const HISTORY: u32 = 6;
 
 impl Cluster {
+    /// Fails if any member is too old to support the history index and monitors.
+    pub async fn require_history(&self) -> Result<(), CodedError> {
+        self.list::<Member>().await?.iter().try_for_each(|it| require(&it.value, HISTORY))
+    }
+
     /// Fails if any member is too old to support plugins.
     pub async fn require_plugins(&self) -> Result<(), CodedError> {
         self.list::<Member>().await?.iter().try_for_each(|it| require(&it.value, PLUGINS))

@@ -16,6 +16,7 @@ mod generations;
 mod level;
 mod lock;
 mod membership;
+pub mod monitors;
 mod purge;
 mod record;
 pub mod replication;

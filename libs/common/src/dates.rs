@@ -95,6 +95,39 @@ fn end_of_day_ms(date: Date) -> Option<i64> {
     Some(Offset::UTC.to_timestamp(date.at(23, 59, 59, 0)).ok()?.as_millisecond())
 }
 
+/// Like [`parse`], but a day stands for its first moment. Also accepts `2026`, `2026-03`,
+/// `march 1 2026`, `last week`, `last thursday` and `3 hours ago`.
+pub fn parse_start(text: &str, now_ms: i64) -> Option<i64> {
+    let lower = text.trim().to_ascii_lowercase();
+    let words: Vec<&str> = lower.split([' ', '.', ',']).filter(|word| !word.is_empty()).collect();
+    let ago = |number: &str, unit_ms: i64| {
+        Some(now_ms - i64::from(number.parse::<u32>().ok()?) * unit_ms)
+    };
+    let today = to_date(now_ms)?;
+    let date = match words[..] {
+        ["now"] => return Some(now_ms),
+        [number, "minute" | "minutes", "ago"] => return ago(number, 60_000),
+        [number, "hour" | "hours", "ago"] => return ago(number, 3_600_000),
+        ["today" | "yesterday"] | [_, _, "ago"] => to_date(parse(text, now_ms)?)?,
+        ["last", name] => match Interval::parse(name) {
+            Some(interval) => interval.before(today, 1)?,
+            None => (1..=7)
+                .filter_map(|days| Interval::Day.before(today, days))
+                .find(|day| day.strftime("%A").to_string().eq_ignore_ascii_case(name))?,
+        },
+        _ if lower.contains(':') => return crate::time::parse(text).ok(),
+        [date] => {
+            let mut padded = ["", "-01", "-01-01"].into_iter().map(|rest| format!("{date}{rest}"));
+            padded.find(|date| is_iso_date(date))?.parse().ok()?
+        }
+        [_, _, year] if year.len() == 4 => ["%B %d %Y", "%b %d %Y", "%d %B %Y", "%d %b %Y"]
+            .into_iter()
+            .find_map(|format| Date::strptime(format, words.join(" ")).ok())?,
+        _ => return None,
+    };
+    Some(Offset::UTC.to_timestamp(date.at(0, 0, 0, 0)).ok()?.as_millisecond())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

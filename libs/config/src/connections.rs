@@ -10,9 +10,10 @@ use toml::Table;
 pub fn known() -> Table {
     let all = ConnectionSettings {
         exclude: Some(Exclusions::default()),
-        // These two are not serialised while they are empty.
+        // These are not serialised while they are empty.
         include_paths: vec![String::new()],
         exclude_paths: vec![String::new()],
+        history: "off".to_owned(),
         ..Default::default()
     };
     Table::try_from(all).unwrap_or_default()

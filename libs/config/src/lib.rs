@@ -37,6 +37,8 @@ pub struct Config {
     pub access: AccessSection,
     /// The OpenID Connect provider for sign-in.
     pub oidc: OidcSection,
+    /// The targets that monitors may use.
+    pub monitors: ax_monitors::MonitorSettings,
     /// An authenticating reverse proxy.
     pub proxy: ProxySection,
     /// Grants of roles and repository access, by name.

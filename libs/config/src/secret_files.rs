@@ -5,7 +5,7 @@ use ax_model::{Code, CodedError, decode_saved_text};
 
 /// Loads each secret whose `_file` setting is set.
 pub fn read(config: &mut Config) -> Result<(), CodedError> {
-    let Config { cluster, changes, coordination, store, ingest, oidc, .. } = config;
+    let Config { cluster, changes, coordination, store, ingest, oidc, monitors, .. } = config;
     for (key, secret, file) in [
         ("cluster.admin_token", &mut cluster.admin_token, &cluster.admin_token_file),
         ("changes.password", &mut changes.password, &changes.password_file),
@@ -15,6 +15,7 @@ pub fn read(config: &mut Config) -> Result<(), CodedError> {
         ("store.session_token", &mut store.session_token, &store.session_token_file),
         ("ingest.webhook_secret", &mut ingest.webhook_secret, &ingest.webhook_secret_file),
         ("oidc.client_secret", &mut oidc.client_secret, &oidc.client_secret_file),
+        ("monitors.smtp_password", &mut monitors.smtp_password, &monitors.smtp_password_file),
     ] {
         if file.is_empty() {
             continue;

@@ -39,6 +39,7 @@ pub use navigate::{
 };
 pub use search::{
     file_search::{FileSearch, UnindexedFile, UnindexedHit},
+    history::{CommitMatcher, CommitPrefilter, CommitSource, HistoryOutcome, Trigrams},
     unindexed::matching_lines,
 };
 pub use segment::{Segment, StoredText, repositories::repository_to_proto};

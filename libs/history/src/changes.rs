@@ -104,11 +104,22 @@ pub fn compare_trees(
 type Sides = BTreeMap<(BString, bool), [crate::graph::Found; 2]>;
 
 fn differing_entries(graph: &Graph<'_>, trees: [Option<ObjectId>; 2]) -> Result<Sides> {
+    let [old, new] = trees.map(|id| id.map(|id| graph.tree(id)).transpose());
+    let (loaded, mut lists) = ([old?, new?], [Vec::new(), Vec::new()]);
+    for (tree, list) in loaded.iter().zip(&mut lists) {
+        let Some(tree) = tree else { continue };
+        for entry in TreeRefIter::from_bytes(&tree.data, tree.id.kind()) {
+            list.push(entry.map_err(|_| HistoryError::Missing(tree.id))?);
+        }
+    }
+    // Most entries are unchanged, so skip the equal ones at both ends before copying any names.
+    let [old, new] = &lists;
+    let start = old.iter().zip(new).take_while(|(a, b)| a == b).count();
+    let from_end = old[start..].iter().rev().zip(new[start..].iter().rev());
+    let num_after = from_end.take_while(|(a, b)| a == b).count();
     let mut all = Sides::new();
-    for (side, id) in trees.into_iter().enumerate() {
-        let Some(id) = id else { continue };
-        for entry in TreeRefIter::from_bytes(&graph.tree(id)?.data, id.kind()) {
-            let entry = entry.map_err(|_| HistoryError::Missing(id))?;
+    for (side, list) in lists.iter().enumerate() {
+        for entry in &list[start..list.len() - num_after] {
             // Old trees have modes such as 100664, which git reads as 100644.
             let found = (EntryMode::from(entry.mode.kind()), entry.oid.to_owned());
             all.entry((entry.filename.to_owned(), entry.mode.is_tree())).or_default()[side] =

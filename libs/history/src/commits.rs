@@ -26,8 +26,7 @@ impl<'a> Describer<'a> {
     pub fn describe(&self, id: ObjectId) -> Commit {
         let mut described = Commit { id: id.to_string(), ..Default::default() };
         let Ok(commit) = self.graph.repo.find_commit(id) else { return described };
-        let mut headers = commit.data.lines().take_while(|line| !line.is_empty());
-        let charset = headers.find_map(|line| Charset::find(line.strip_prefix(b"encoding ")?));
+        let charset = declared_charset(&commit.data);
         let message = decode(commit.message_raw_sloppy(), charset).replace("\r\n", "\n");
         described.message = message.trim().to_owned();
         if !self.graph.shallow.contains(&id) {
@@ -43,12 +42,23 @@ impl<'a> Describer<'a> {
         described
     }
 
+    /// Returns the committer's name and email address, or `None` if they cannot be read.
+    pub fn committer(&self, id: ObjectId) -> Option<(String, String)> {
+        let commit = self.graph.repo.find_commit(id).ok()?;
+        Some(self.identity(commit.committer().ok()?, declared_charset(&commit.data)))
+    }
+
     fn identity(&self, raw: SignatureRef<'_>, charset: Option<Charset>) -> (String, String) {
         let (name, email) = (decode(raw.name, charset), decode(raw.email, charset));
         let decoded = SignatureRef { name: name.trim().into(), email: email.trim().into(), ..raw };
         let mapped = self.mailmap.resolve_cow(decoded);
         (shorten(&mapped.name.to_str_lossy()), shorten(&mapped.email.to_str_lossy()))
     }
+}
+
+fn declared_charset(commit: &[u8]) -> Option<Charset> {
+    let mut headers = commit.lines().take_while(|line| !line.is_empty());
+    headers.find_map(|line| Charset::find(line.strip_prefix(b"encoding ")?))
 }
 
 /// Decodes text from a commit. Undeclared text that is not UTF-8 is read as Latin-1, which is also

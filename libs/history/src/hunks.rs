@@ -16,10 +16,13 @@ pub fn hunks(old: &str, new: &str) -> Vec<DiffHunk> {
 
 /// Returns the changed line ranges, using git's default algorithm and indent heuristic.
 pub(crate) fn edits(old: &[u8], new: &[u8]) -> Vec<Hunk> {
-    let input = InternedInput::new(old, new);
-    let mut diff = Diff::compute(Algorithm::Myers, &input);
-    diff.postprocess_lines(&input);
-    diff.hunks().collect()
+    diff(&InternedInput::new(old, new)).hunks().collect()
+}
+
+pub(crate) fn diff(input: &InternedInput<&[u8]>) -> Diff {
+    let mut diff = Diff::compute(Algorithm::Myers, input);
+    diff.postprocess_lines(input);
+    diff
 }
 
 fn with_context(group: &[Hunk], old: &[&str], new: &[&str]) -> DiffHunk {

@@ -5,6 +5,8 @@
 //! and applies purges and content filters.
 
 mod blame;
+mod branch_moves;
+mod changed_lines;
 mod changes;
 mod commits;
 mod delta_cache;
@@ -12,11 +14,14 @@ mod divergence;
 mod graph;
 mod hunks;
 mod log;
+mod merge_changes;
 mod renames;
 mod timeline;
 mod totals;
 
 pub use blame::blame;
+pub use branch_moves::{Head, MovedCommit, moved_commits, newest_commits};
+pub use changed_lines::{changed_lines, merge_lines};
 pub use changes::{Change, Entry, changes, compare_trees};
 pub use commits::{Describer, subject};
 pub use delta_cache::add_delta_cache;
@@ -24,5 +29,6 @@ pub use divergence::{Divergence, divergence};
 pub use graph::{Graph, HistoryError};
 pub use hunks::hunks;
 pub use log::{LogCursor, log};
+pub use merge_changes::{OtherVersions, own_changes};
 pub use timeline::Timeline;
 pub use totals::{Counter, Totals, totals};

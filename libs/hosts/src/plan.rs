@@ -235,6 +235,13 @@ impl PlanInput<'_> {
             name: listed.name.clone(),
             source: listed.source.clone(),
             branches: self.settings.given.branches.clone(),
+            history_depth: self
+                .settings
+                .given
+                .history
+                .parse::<ax_model::HistoryDepth>()
+                .unwrap_or_default()
+                .0,
             paths: (paths != PathRules::default()).then_some(paths),
             heard: Some(heard).filter(|it| *it != RepositoryFacts::default()).or(known.heard),
             host_id: listed.host_id.clone(),

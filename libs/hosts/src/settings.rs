@@ -46,6 +46,7 @@ impl Settings {
         };
         let url = url.map(|url| web_address("url", url)).transpose()?;
         compile("branches", &given.branches)?;
+        given.history.parse::<ax_model::HistoryDepth>()?;
         let settings = Self { rules: Rules::new(&given)?, host, url, given };
         settings.check_token()?;
         host.map_or_else(|| settings.check_list(), |host| settings.check_host(host))?;

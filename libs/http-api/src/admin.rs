@@ -24,6 +24,8 @@ pub struct NewRepository {
     pub allow_removals: bool,
     /// Changes to the rules that select the files.
     pub paths: PathChanges,
+    /// The commits to index. `None` leaves the setting unchanged.
+    pub history: Option<ax_model::HistoryDepth>,
     /// Globs that the caller's key is restricted to. The repository name must match at least one
     /// glob. An empty list allows any name.
     pub within: Vec<String>,

@@ -29,6 +29,7 @@ mod keep_alive;
 mod keys;
 mod live_queries;
 mod members;
+mod monitors;
 mod navigate;
 mod openapi;
 mod operations;
@@ -62,6 +63,7 @@ pub use csrf::check_form;
 pub use error::retry_after;
 pub use file::parse_repo_name;
 pub use guard::{CallerContext, NotServed};
+pub use monitors::saved::saved_searches;
 pub use navigate::{parse_navigate_options, parse_position, symbol_question};
 pub use path_params::path_param;
 pub use people::me;
@@ -112,6 +114,8 @@ pub struct HttpState {
     pub store: Arc<(Store, Snapshots)>,
     /// The uploaded SCIP indexes.
     pub scip: Arc<ScipIndex>,
+    /// The targets that monitors may use.
+    pub monitors: Arc<ax_monitors::MonitorSettings>,
     /// Applies changes to the cluster. If `None`, changes are rejected.
     pub admin: Option<Arc<dyn Admin>>,
     /// Authenticates callers and resolves their permissions.
@@ -144,6 +148,7 @@ pub fn router(state: HttpState, pages: Router<HttpState>, operations: Router) ->
     let routes = api
         .route("/api/v1/openapi.json", get(openapi::describe))
         .route("/debug/queries", require_scope(get(live_queries::follow), &state, Scope::Admin))
+        .route("/feeds/{monitor}", get(monitors::feed::show))
         .route("/healthz", get(health::alive))
         .route("/readyz", get(health::ready))
         .route("/metrics", require_scope(get(health::metrics), &state, Scope::Operator))

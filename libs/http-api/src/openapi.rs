@@ -65,6 +65,8 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("rev", "string", "Indexed branch, tag or commit ID, with an optional `~N` or `^N`; or a date"),
     ("root", "string", "The folder that the indexer ran in; defaults to the top of the repository"),
     ("set", "string", "Repository set name"),
+    ("monitor", "string", "Monitor ID"),
+    ("search", "string", "Saved search ID"),
     ("shard", "integer", "Shard number, starting at 0"),
     (
         "since",

@@ -1,8 +1,9 @@
 //! The list of API operations, from which both the router and the OpenAPI description are built.
 
 use crate::{
-    HttpState, commands, connections, file, generations, grants, jobs, keys, members, navigate,
-    people, plugins, reply::Returns, repos, scip, search, sets, shards, snapshots, status, storage,
+    HttpState, commands, connections, file, generations, grants, jobs, keys, members, monitors,
+    navigate, people, plugins, reply::Returns, repos, scip, search, sets, shards, snapshots,
+    status, storage,
 };
 use ax_access::Scope;
 use ax_api::{Endpoint, Method, endpoints};
@@ -41,10 +42,17 @@ pub(super) struct Operation {
 pub(super) const JSON: &str = "application/json";
 
 pub(super) fn all() -> Vec<Operation> {
-    [index_routes(), history_routes(), scip_routes(), access_routes(), plugin_routes()]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        index_routes(),
+        history_routes(),
+        monitor_routes(),
+        scip_routes(),
+        access_routes(),
+        plugin_routes(),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
 fn history_routes() -> Vec<Operation> {
@@ -58,6 +66,20 @@ fn history_routes() -> Vec<Operation> {
         route(endpoints::GET_TREND, trend::trend)
             .takes(trend::PARAMETERS, &["q"])
             .media(&[JSON, "text/csv"]),
+    ];
+    all.map(|operation| operation.needs(Scope::Search)).into()
+}
+
+fn monitor_routes() -> Vec<Operation> {
+    let all = [
+        route(endpoints::LIST_MONITORS, monitors::list),
+        route(endpoints::ADD_MONITOR, monitors::add),
+        route(endpoints::GET_MONITOR, monitors::show),
+        route(endpoints::REMOVE_MONITOR, monitors::remove),
+        route(endpoints::PREVIEW_MONITOR, monitors::preview).takes(&["q"], &["q"]),
+        route(endpoints::LIST_SAVED_SEARCHES, monitors::saved::list),
+        route(endpoints::ADD_SAVED_SEARCH, monitors::saved::add),
+        route(endpoints::REMOVE_SAVED_SEARCH, monitors::saved::remove),
     ];
     all.map(|operation| operation.needs(Scope::Search)).into()
 }

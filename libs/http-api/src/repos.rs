@@ -10,6 +10,7 @@ use crate::{
     request_body::read_request_body,
 };
 use ax_access::{Globs, Scope};
+use ax_api::history_search::HistoryIndexBody;
 use ax_api::{
     params::Params,
     repos::{
@@ -270,8 +271,11 @@ fn read_registration(body: &[u8]) -> Result<NewRepository, CodedError> {
         exclude: body.exclude_paths.or_else(|| declared.then(Vec::new)),
         use_ignore_files: body.use_ignore_files,
     };
+    let history =
+        (declared || !body.history.is_empty()).then(|| body.history.parse()).transpose()?;
     Ok(NewRepository {
         source,
+        history,
         name,
         branches,
         facts,
@@ -341,6 +345,7 @@ fn registered(registration: &Registration) -> KnownRepository {
         state,
         include_paths: paths.include,
         exclude_paths: paths.exclude,
+        history: HistoryIndexBody::new(registration.history_depth, None),
         facts,
         declared: registration.declared,
         registration_number: registration.number,
@@ -370,6 +375,8 @@ fn annotate(
         counts.map(|it| ExcludedCountBody { reason: it.reason, num_paths: it.num_paths }).collect();
     known.empty = notes.is_empty;
     known.warnings = notes.warnings;
+    known.history = HistoryIndexBody::new(registration.history_depth, notes.history);
+    known.warnings.extend(known.history.as_ref().and_then(HistoryIndexBody::warning));
     known.failing = progress.is_some_and(|progress| !progress.failure.is_empty());
     known.progress = progress
         .map(|it| IngestProgress { version: root.encode_token(&it.version), ..it.clone() }.into());

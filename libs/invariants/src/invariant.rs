@@ -47,6 +47,7 @@ invariants! {
     I15 "A flipped bit in any stored object is detected before use, repaired if an intact copy \
          exists, and never served"
     I16 "A plugin failure does not affect other queries"
+    I17 "Every pushed commit that matches a monitor is delivered, always with the same event ID"
 }
 
 /// Evidence that an invariant does not hold.

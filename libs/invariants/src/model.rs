@@ -39,6 +39,8 @@ impl Model {
     pub fn apply(&mut self, Change { key, body, .. }: Change) {
         let (repo, path) = (key.repo.to_string(), format!("{}/{}", key.repo, key.path));
         match body {
+            ChangeBody::DeleteHistory => {}
+            _ if key.is_history() => {} // a search for files never returns commits
             ChangeBody::Put(versions) => {
                 let (blob, as_of) = (versions[0].blob.to_string(), versions[0].as_of);
                 let stored = match &versions[0].content {

@@ -17,6 +17,7 @@ mod read_file;
 mod resolve_symbol;
 mod scope;
 mod search_code;
+mod search_history;
 
 use async_trait::async_trait;
 use ax_access::Scope;
@@ -56,7 +57,7 @@ const INSTRUCTIONS: &str = "Searches and reads the code in all indexed repositor
                             are complete. If it includes a cursor, repeat the call with that \
                             cursor to get the next page.";
 
-static TOOLS: LazyLock<[Tool; 10]> = LazyLock::new(|| {
+static TOOLS: LazyLock<[Tool; 11]> = LazyLock::new(|| {
     [
         tool::<search_code::Arguments>("search_code"),
         tool::<read_file::Arguments>("read_file"),
@@ -68,6 +69,7 @@ static TOOLS: LazyLock<[Tool; 10]> = LazyLock::new(|| {
         tool::<list_commits::Arguments>("list_commits"),
         tool::<read_diff::Arguments>("read_diff"),
         tool::<blame_file::Arguments>("blame_file"),
+        tool::<search_history::Arguments>("search_history"),
     ]
 });
 
@@ -167,6 +169,7 @@ impl Tools for HttpState {
             "outline_file" => outline_file::run(state, read(arguments)?).await,
             "list_files" => list_files::run(state, read(arguments)?).await,
             "list_repos" => list_repos::run(state, read(arguments)?).await,
+            "search_history" => search_history::run(state, read(arguments)?).await,
             "list_commits" => list_commits::run(state, read(arguments)?).await,
             "read_diff" => read_diff::run(state, read(arguments)?).await,
             "blame_file" => blame_file::run(state, read(arguments)?).await,

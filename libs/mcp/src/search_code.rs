@@ -155,6 +155,12 @@ async fn build_query(root: &Root, args: &Arguments) -> Result<Query, CodedError>
         Mode::Query => {
             let mut query =
                 Query::clone(&*query_parsing::parse(&args.query, root.deadline()).await?);
+            if query.shape.history.is_some() {
+                return Err(CodedError::new(
+                    Code::QueryBadValue,
+                    "use search_history to search commits",
+                ));
+            }
             query.shape.count = None; // pagination sets its own limit
             query.case = if args.case_sensitive { CaseMode::Yes } else { query.case };
             return Ok(query);

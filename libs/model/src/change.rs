@@ -148,6 +148,8 @@ pub enum ChangeBody {
     Delete,
     /// Deletes all earlier data for the repository in this shard. The key has no path.
     DeleteRepository,
+    /// Deletes all of the repository's earlier commits in this shard. See [`DocKey::for_history`].
+    DeleteHistory,
     /// Sets the repository record. The key has no path.
     Repository(RepositoryInfo),
 }

@@ -64,7 +64,7 @@ codes! {
     PermissionsStale = "AX-A021", 503, "The node cannot check access because its copy of the permissions is out of date.";
     UnknownHost = "AX-A022", 421, "The request is addressed to a host name that this server does not serve.";
     AccessConflict = "AX-A023", 409, "This change to API keys or grants is not allowed.";
-    SetExists = "AX-A024", 409, "A repository set with that name already exists.";
+    SetExists = "AX-A024", 409, "A repository set, monitor or saved search with that name already exists.";
     ScipInvalid = "AX-A025", 400, "The upload is not a valid SCIP index for that commit.";
     UnknownSnapshot = "AX-B001", 404, "No such snapshot, or no data is retained for that point in time.";
     SnapshotExists = "AX-B002", 409, "A snapshot with that name already exists.";

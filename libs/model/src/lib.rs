@@ -8,6 +8,7 @@ mod change;
 mod clock;
 mod error;
 mod facts;
+mod history;
 mod html;
 mod key;
 mod manifest;
@@ -27,6 +28,7 @@ pub use change::{
 pub use clock::{now_ms, unix_ms};
 pub use error::{Code, CodedError};
 pub use facts::{PartialFacts, RepositoryFacts};
+pub use history::{HISTORY_PREFIX, HistoryDepth};
 pub use html::escape_html;
 pub use key::{DocKey, InvalidKey, RepoName};
 pub use manifest::{ContentHash, Manifest, Rebuild, SegmentEntry, SegmentId, Stored, percent};

@@ -1,7 +1,7 @@
 //! A shard's manifest, which lists its segments and its position in the change stream.
 
 use crate::{Epoch, Generation, ManifestVersion, Offset, OffsetRange, RebuildNumber, ShardId};
-use std::fmt;
+use std::{borrow::Cow, fmt};
 
 /// A BLAKE3 hash.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -11,6 +11,11 @@ impl ContentHash {
     /// Hashes `bytes`.
     pub fn of(bytes: &[u8]) -> Self {
         Self(*blake3::hash(bytes).as_bytes())
+    }
+
+    /// Shortens the hash to a non-zero number, for detecting changes.
+    pub fn stamp(&self) -> u64 {
+        self.0[..8].iter().fold(0, |all, byte| all << 8 | u64::from(*byte)).max(1)
     }
 }
 
@@ -87,6 +92,8 @@ pub struct SegmentEntry {
     pub is_provisional: bool,
     /// The oldest version of the rules that extracted the segment's definitions, or zero if unknown.
     pub rules: u32,
+    /// Whether the segment holds commits instead of files.
+    pub is_history: bool,
 }
 
 impl SegmentEntry {
@@ -111,7 +118,18 @@ impl SegmentEntry {
             analysed: 0,
             is_provisional: false,
             rules: 0,
+            is_history: false,
         }
+    }
+
+    /// Like [`Manifest::unparsed`], for any entries.
+    pub fn total_unparsed<'a>(entries: impl IntoIterator<Item = &'a Self>) -> (u64, u64) {
+        entries.into_iter().fold((0, 0), |(num, bytes), entry| {
+            if entry.is_provisional && entry.num_unparsed == 0 {
+                return (num + entry.num_docs, bytes + entry.text_bytes);
+            }
+            (num + entry.num_unparsed, bytes + entry.unparsed_bytes)
+        })
     }
 
     /// Returns the size of the stored object in bytes.
@@ -124,7 +142,7 @@ impl SegmentEntry {
 }
 
 /// One version in a shard's manifest chain. Segments are ordered oldest first, and newer segments
-/// supersede older ones.
+/// supersede older ones. History segments form a separate sequence, at the start of the list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Manifest {
     /// The shard that this manifest describes.
@@ -227,6 +245,18 @@ impl Manifest {
         self.rebuild.as_ref().map_or(&self.segments, |rebuild| &rebuild.segments)
     }
 
+    /// Returns the manifest with only the history segments, or only the other segments.
+    pub fn of_kind(&self, is_history: bool) -> Cow<'_, Self> {
+        let is_wanted = |entry: &SegmentEntry| entry.is_history == is_history;
+        if self.all_segments().all(is_wanted) {
+            return Cow::Borrowed(self);
+        }
+        let mut part = self.clone();
+        part.segments.retain(is_wanted);
+        part.rebuild.iter_mut().for_each(|rebuild| rebuild.segments.retain(is_wanted));
+        Cow::Owned(part)
+    }
+
     /// Returns the position that the next changes are read from.
     pub fn reading_from(&self) -> Offset {
         self.rebuild.as_ref().map_or(self.position(), Rebuild::position)
@@ -247,13 +277,7 @@ impl Manifest {
     /// provisional segment with nothing to parse counts in full, so zero means that indexing is
     /// complete.
     pub fn unparsed(&self) -> (u64, u64) {
-        let add = |(num, bytes), entry: &SegmentEntry| {
-            if entry.is_provisional && entry.num_unparsed == 0 {
-                return (num + entry.num_docs, bytes + entry.text_bytes);
-            }
-            (num + entry.num_unparsed, bytes + entry.unparsed_bytes)
-        };
-        self.segments.iter().fold((0, 0), add)
+        SegmentEntry::total_unparsed(&self.segments)
     }
 
     /// Checks whether this version is an intermediate step of a large import. Such a version is not

@@ -54,3 +54,23 @@ pub mod cluster {
     #![allow(missing_docs)] // generated; documented in the .proto files
     tonic::include_proto!("ax.cluster.v1");
 }
+
+/// Saved searches, monitors and their events.
+pub mod monitors {
+    #![allow(missing_docs)] // generated; documented in the .proto files
+    tonic::include_proto!("ax.monitors.v1");
+}
+
+/// Deserialises a string that users may also write as a number, as in `history = 1000`.
+pub fn text_or_number<'de, D: serde::Deserializer<'de>>(input: D) -> Result<String, D::Error> {
+    #[derive(serde::Deserialize)]
+    #[serde(untagged, expecting = "expected a string or a whole number")]
+    enum Value {
+        Text(String),
+        Number(u64),
+    }
+    Ok(match serde::Deserialize::deserialize(input)? {
+        Value::Text(text) => text,
+        Value::Number(number) => number.to_string(),
+    })
+}

@@ -64,6 +64,8 @@ pub enum Atom {
     Fact(FactFilter),
     /// An analyser attached a matching tag or field to the file (`tag:`, `field.NAME:`).
     Label(LabelFilter),
+    /// In a history search, the commit matches (`author:`, `message:`, `before:` and others).
+    Commit(crate::CommitFilter),
 }
 
 /// Where a text pattern is searched.

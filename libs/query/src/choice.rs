@@ -30,6 +30,7 @@ pub(crate) fn choose<T: Clone>(
     let names = known.iter().map(|(name, _)| *name);
     let nearest = nearest(&value.to_ascii_lowercase(), names.clone());
     let num_proposed = match filter {
+        Filter::Setting(Setting::Type) => 6,
         Filter::Setting(Setting::Select) => 5,
         Filter::Archived | Filter::Fork => 3,
         Filter::Public => 2,

@@ -89,6 +89,7 @@ impl Display for Atom {
             Atom::Owner(filter) => write!(f, "{filter}"),
             Atom::Fact(filter) => write!(f, "{filter}"),
             Atom::Label(filter) => write!(f, "{filter}"),
+            Atom::Commit(filter) => write!(f, "{filter}"),
         }
     }
 }

@@ -4,7 +4,7 @@
 //!
 //! 1. `libs/query/src/filter.rs`: add a variant of [`Filter`], its names in [`NAMES`], and an
 //!    example.
-//! 2. `libs/query/src/parser.rs`: parse its value. If the value needs its own type, add it to
+//! 2. `libs/query/src/parser/mod.rs`: parse its value. If the value needs its own type, add it to
 //!    `libs/query/src/values.rs`.
 //! 3. `libs/query/src/ast.rs` and `libs/query/src/raw.rs`: add variants of [`crate::Atom`] and
 //!    `RawAtom`. Convert the atom in `libs/query/src/resolve.rs`, and print it in

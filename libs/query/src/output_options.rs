@@ -20,6 +20,8 @@ pub struct OutputOptions {
     pub sort: Sort,
     /// The kind of results to list (`type:`, `select:`).
     pub select: Select,
+    /// Set if the query searches commits instead of files.
+    pub history: Option<crate::HistoryScope>,
 }
 
 /// A setting's value with its position in the query.
@@ -82,6 +84,7 @@ impl Sort {
 /// Prints the non-default settings in query syntax, each preceded by a space.
 impl Display for OutputOptions {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        self.history.map_or(Ok(()), |scope| write!(f, " {scope}"))?;
         f.write_str(match self.select {
             Select::Match => "",
             Select::File => " select:file",

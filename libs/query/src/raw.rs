@@ -35,6 +35,8 @@ pub(crate) enum RawAtom {
     File(RawMatcher),
     Branch(RawMatcher),
     Lang(LangFilter),
+    CommitField(crate::CommitField, RawMatcher),
+    CommitTime(crate::TimeFilter),
 }
 
 /// A pattern whose case sensitivity has not been decided yet.

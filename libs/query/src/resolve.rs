@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use crate::{
-    Atom, CaseMode, Expr, Limits, Matcher, MatcherSyntax, Pattern, Query, QueryError,
+    Atom, CaseMode, CommitFilter, Expr, Limits, Matcher, MatcherSyntax, Pattern, Query, QueryError,
     QueryErrorKind::{BadValue, Regex, TooLarge},
     cost::{Budget, LimitExceeded},
     matcher::MatcherError,
@@ -82,6 +82,10 @@ impl Resolver<'_> {
             RawAtom::File(value) => Atom::File(self.matcher(value)?),
             RawAtom::Branch(value) => Atom::Branch(self.matcher(value)?),
             RawAtom::Lang(lang) => Atom::Lang(lang),
+            RawAtom::CommitField(field, value) => {
+                Atom::Commit(CommitFilter::Field(field, self.matcher(value)?))
+            }
+            RawAtom::CommitTime(filter) => Atom::Commit(CommitFilter::Time(filter)),
         })
     }
 

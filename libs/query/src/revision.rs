@@ -62,6 +62,7 @@ impl Query {
             self.atoms().into_iter().filter_map(|(atom, _)| branch_filter(atom)).collect();
         let is_certain = filters.iter().any(|filter| filter.is_revision());
         if let [matcher] = filters[..]
+            && self.shape.history.is_none()
             && (is_certain || is_plain_name(matcher))
             && self.conjuncts().iter().any(is_branch_filter)
         {

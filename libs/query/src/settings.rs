@@ -3,11 +3,12 @@
 use std::{fmt::Display, ops::Range, time::Duration};
 
 use crate::{
-    CaseMode, Count, OutputOptions, QueryError,
+    CaseMode, Count, HistoryScope, OutputOptions, QueryError,
     QueryErrorKind::{BadValue, Unavailable},
     Select, Sort,
     choice::{ValueSpans, choose, out_of_range},
     filter::{Filter, Setting},
+    history::unavailable,
     output_options::Spanned,
     values::{self, KindFilter},
 };
@@ -22,6 +23,8 @@ pub(crate) struct Settings {
     count: Slot<Count>,
     context: Slot<u32>,
     timeout: Slot<Duration>,
+    /// The value of `select:commit.diff.…`, which can be combined with another `select:`.
+    side: Slot<HistoryScope>,
 }
 
 /// A setting's value, with the span of its name and value.
@@ -34,6 +37,7 @@ enum Kind {
     File,
     Repo,
     Symbol,
+    History(HistoryScope),
 }
 
 /// The value of `select:`.
@@ -85,6 +89,9 @@ impl Settings {
         match setting {
             Setting::Case => fill(&mut self.case, filter, choose(filter, value, at, CASES)?, at),
             Setting::Type => fill(&mut self.kind, filter, parse_type_value(value, at)?, at),
+            Setting::Select if value.to_ascii_lowercase().starts_with("commit.") => {
+                fill(&mut self.side, filter, choose(filter, value, at, SIDES)?, at)
+            }
             Setting::Select => fill(&mut self.select, filter, parse_select(value, at)?, at),
             Setting::Sort => {
                 let sort = choose(filter, value, at, Sort::NAMES)?;
@@ -108,12 +115,43 @@ impl Settings {
         }
     }
 
+    /// Checks whether the query searches commits.
+    pub(crate) fn is_history(&self) -> bool {
+        self.side.is_some() || matches!(self.kind, Some((Kind::History(_), _)))
+    }
+
+    /// Returns the scope of a history search. Fails if another setting applies only to files.
+    fn history(&self) -> Result<Option<HistoryScope>, QueryError> {
+        let scope = match (self.kind.as_ref().map(|(kind, _)| *kind), &self.side) {
+            (None | Some(Kind::History(HistoryScope::Diff)), Some((side, _))) => *side,
+            (_, Some((_, span))) => {
+                let message = "added and removed lines can only be selected with type:diff";
+                return Err(QueryError::new(BadValue, span.clone(), message).hint("use type:diff"));
+            }
+            (Some(Kind::History(scope)), None) => scope,
+            (_, None) => return Ok(None),
+        };
+        if let Some((Sort::Path | Sort::Size, span)) = &self.sort {
+            return Err(unavailable("this order", span.clone())
+                .hint("remove it; commits are listed newest first"));
+        }
+        if let Some((Selected::Language | Selected::Label | Selected::Symbol(_), span)) =
+            &self.select
+        {
+            return Err(
+                unavailable("this selection", span.clone()).hint("use select:repo or select:file")
+            );
+        }
+        Ok(Some(scope))
+    }
+
     /// Combines the settings.
     ///
     /// # Errors
     ///
     /// Fails if `type:` and `select:` conflict.
     pub(crate) fn resolve(self) -> Result<ResolvedSettings, QueryError> {
+        let history = self.history()?;
         let kind = self.kind.as_ref().map_or(Kind::Match, |(kind, _)| *kind);
         let selected = self.select.as_ref().map(|(selected, _)| selected);
         let fits = match (kind, selected) {
@@ -150,6 +188,7 @@ impl Settings {
             context: given(self.context),
             sort: self.sort.map_or(Sort::default(), |(sort, _)| sort),
             select,
+            history,
         };
         let case = self.case.map_or(CaseMode::Auto, |(case, _)| case);
         Ok(ResolvedSettings { case, pattern_scope, kinds, shape })
@@ -159,12 +198,17 @@ impl Settings {
 const CASES: &[(&str, CaseMode)] =
     &[("yes", CaseMode::Yes), ("no", CaseMode::No), ("auto", CaseMode::Auto)];
 
+const SIDES: &[(&str, HistoryScope)] =
+    &[("commit.diff.added", HistoryScope::Added), ("commit.diff.removed", HistoryScope::Removed)];
+
 /// Values of `type:`. The last two are Zoekt's names.
 const KINDS: &[(&str, Kind)] = &[
     ("file", Kind::File),
     ("repo", Kind::Repo),
     ("match", Kind::Match),
     ("symbol", Kind::Symbol),
+    ("commit", Kind::History(HistoryScope::Message)),
+    ("diff", Kind::History(HistoryScope::Diff)),
     ("filename", Kind::File),
     ("filematch", Kind::Match),
 ];
@@ -188,13 +232,10 @@ fn parse_context_lines(value: &str, at: &ValueSpans) -> Result<u32, QueryError> 
 }
 
 fn parse_type_value(value: &str, at: &ValueSpans) -> Result<Kind, QueryError> {
-    let hint = match value.to_ascii_lowercase().as_str() {
-        "path" => "to search paths only, use file:NAME",
-        "commit" | "diff" => {
-            "commits are not searchable; use sort:recency to list recently changed files first"
-        }
-        _ => return choose(Filter::Setting(Setting::Type), value, at, KINDS),
-    };
+    if !value.eq_ignore_ascii_case("path") {
+        return choose(Filter::Setting(Setting::Type), value, at, KINDS);
+    }
+    let hint = "to search paths only, use file:NAME";
     let message = format!("type:{value} is not supported");
     Err(QueryError::new(BadValue, at.value.clone(), message).hint(hint))
 }

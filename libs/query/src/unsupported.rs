@@ -7,8 +7,9 @@ use crate::matcher::guess_syntax;
 use crate::scanner::Word;
 use crate::{MatcherSyntax, QueryError};
 
-const NO_COMMITS: &str = "commits are not searchable";
-const SORT_BY_RECENCY: &str = "remove it; use sort:recency to list recently changed files first";
+const NO_COMMITS: &str = "commits need a history search";
+const SEARCH_HISTORY: &str =
+    "remove it and use sort:recency, or search commits with type:commit or type:diff";
 const BY_NAME: &str = "the owner is part of the repository name";
 const NO_TOPICS: &str = "repository topics and licences are not indexed";
 const OWN_FILTERS: &str = "each repository attribute has its own filter";
@@ -27,13 +28,13 @@ const FILTERS: &[(&str, &str, &str)] = &[
         "regular expressions do not need a filter",
         "put the regular expression between slashes: /regex/",
     ),
-    ("author", NO_COMMITS, SORT_BY_RECENCY),
-    ("committer", NO_COMMITS, SORT_BY_RECENCY),
-    ("before", NO_COMMITS, SORT_BY_RECENCY),
-    ("until", NO_COMMITS, SORT_BY_RECENCY),
-    ("after", NO_COMMITS, SORT_BY_RECENCY),
-    ("since", NO_COMMITS, SORT_BY_RECENCY),
-    ("message", NO_COMMITS, SORT_BY_RECENCY),
+    ("author", NO_COMMITS, SEARCH_HISTORY),
+    ("committer", NO_COMMITS, SEARCH_HISTORY),
+    ("before", NO_COMMITS, SEARCH_HISTORY),
+    ("until", NO_COMMITS, SEARCH_HISTORY),
+    ("after", NO_COMMITS, SEARCH_HISTORY),
+    ("since", NO_COMMITS, SEARCH_HISTORY),
+    ("message", NO_COMMITS, SEARCH_HISTORY),
     ("index", "all searches use the index", "remove it"),
     ("org", BY_NAME, "write repo:NAME/"),
     ("user", BY_NAME, "write repo:NAME/"),
@@ -51,10 +52,10 @@ const FILTERS: &[(&str, &str, &str)] = &[
     ("is:public", OWN_FILTERS, "write public:yes"),
     ("is:private", OWN_FILTERS, "write public:no"),
     ("is", OWN_FILTERS, "use archived:only, fork:only or public:yes"),
-    ("date", NO_COMMITS, SORT_BY_RECENCY),
-    ("created", NO_COMMITS, SORT_BY_RECENCY),
-    ("pushed", NO_COMMITS, SORT_BY_RECENCY),
-    ("hist", NO_COMMITS, SORT_BY_RECENCY),
+    ("date", NO_COMMITS, SEARCH_HISTORY),
+    ("created", NO_COMMITS, SEARCH_HISTORY),
+    ("pushed", NO_COMMITS, SEARCH_HISTORY),
+    ("hist", NO_COMMITS, SEARCH_HISTORY),
     ("stars", "repository popularity only affects ranking", "remove it"),
     ("repohasfile", OTHER_FILE, "list the repositories with file:NAME select:repo first"),
 ];
@@ -73,7 +74,7 @@ const PREDICATES: &[(Filter, &[&str], &str, &str)] = &[
         OTHER_FILE,
         "list the repositories with WORDS select:repo first",
     ),
-    (Filter::Repo, &["has.commit.after", "contains.commit.after"], NO_COMMITS, SORT_BY_RECENCY),
+    (Filter::Repo, &["has.commit.after", "contains.commit.after"], NO_COMMITS, SEARCH_HISTORY),
     (
         Filter::Repo,
         &["has", "has.topic", "has.tag", "has.key", "has.meta", "has.description"],

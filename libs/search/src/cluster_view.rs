@@ -2,6 +2,7 @@
 //! that store.
 
 use crate::stale_sources::SourceFreshness;
+use ax_cluster::monitors::{Monitor, QueuedEvent, SavedSearch};
 use ax_cluster::{
     Assignment, Cluster, IngestProgress, KeptState, Member, Published, Registration, Table,
     UsageWatch, jobs::Job,
@@ -25,6 +26,12 @@ pub struct ClusterView {
     pub registrations: Table<Registration>,
     /// Named sets of repositories, including removed ones.
     pub sets: Table<RepositorySet>,
+    /// Monitors, including removed ones.
+    pub monitors: Table<Monitor>,
+    /// Monitor events that are waiting for delivery.
+    pub monitor_queue: Table<QueuedEvent>,
+    /// Saved searches, including removed ones.
+    pub saved_searches: Table<SavedSearch>,
     /// Progress of imports.
     pub progress: Table<IngestProgress>,
     /// Publish notifications for new manifests.
@@ -47,6 +54,9 @@ impl ClusterView {
             assignments: cluster.table(),
             registrations: cluster.table(),
             sets: cluster.table(),
+            monitors: cluster.table(),
+            monitor_queue: cluster.table(),
+            saved_searches: cluster.table(),
             progress: cluster.table(),
             published: cluster.table(),
             kept: cluster.table(),

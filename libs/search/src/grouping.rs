@@ -26,6 +26,7 @@ pub fn group_files(files: &[FileMatch]) -> Vec<FileGroup<'_>> {
     for file in files {
         let (path, content) = ((file.repo.as_str(), file.path.as_str()), content_key(file));
         let known = by_path.get(&path).or_else(|| by_content.get(&content?)).copied();
+        let known = known.filter(|_| file.history.is_none()); // commits are never grouped
         let Some(place) = known else {
             by_path.insert(path, groups.len());
             by_content.extend(content.map(|key| (key, groups.len())));

@@ -6,6 +6,7 @@
 //! removed.
 
 use crate::schedule;
+use ax_cluster::monitors::{Monitor, SavedSearch, TargetKind};
 use ax_cluster::{
     Connection,
     jobs::Schedule,
@@ -44,6 +45,8 @@ pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, CodedError> 
     }
     // A component is stored before the catalogue that references it, so listing them after reading
     // the catalogue finds them all.
+    let mut monitors = read_all::<Monitor>(store, u64::MAX).await?;
+    monitors.iter_mut().for_each(remove_secrets);
     let mut components = store.component_digests().await?;
     let named = String::from_utf8_lossy(&catalogue);
     components.retain(|digest| named.contains(digest));
@@ -55,6 +58,8 @@ pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, CodedError> 
         keys: encode(&read_all::<ApiKey>(store, u64::MAX).await?),
         people: encode(&read_all::<Person>(store, u64::MAX).await?),
         sets: encode(&read_all::<RepositorySet>(store, u64::MAX).await?),
+        monitors: encode(&monitors),
+        saved_searches: encode(&read_all::<SavedSearch>(store, u64::MAX).await?),
         connections: encode(&connections),
         connections_with_token,
         schedule: schedule::read(store).await?.unwrap_or_default().encode_to_vec().into(),
@@ -116,6 +121,8 @@ pub(crate) async fn restore_access(
     write_all(to, decode::<NamedGrant>(&settings.grants)?).await?;
     write_all(to, decode::<ApiKey>(&settings.keys)?).await?;
     write_all(to, decode::<RepositorySet>(&settings.sets)?).await?;
+    write_all(to, decode::<Monitor>(&settings.monitors)?).await?;
+    write_all(to, decode::<SavedSearch>(&settings.saved_searches)?).await?;
     write_all(to, decode::<Person>(&settings.people)?).await
 }
 
@@ -180,4 +187,11 @@ fn undecodable(error: prost::DecodeError) -> CodedError {
 fn lost(object: &str) -> CodedError {
     CodedError::new(Code::PluginUnavailable, format!("{object} is missing or damaged in the store"))
         .hint("copy it from another backup; if the plugin is not installed, delete the object and take a new snapshot")
+}
+
+/// Removes a monitor's secrets, including its webhook URLs. It stays paused until it is saved again,
+/// so a restored copy of a cluster sends nothing by itself.
+fn remove_secrets(monitor: &mut Monitor) {
+    monitor.targets.retain(|target| target.kind() == TargetKind::Email);
+    (monitor.secret, monitor.feed_token, monitor.paused) = (String::new(), String::new(), true);
 }

@@ -1,4 +1,4 @@
-// Recent and saved searches. They are stored only in the browser, and shown on the start page.
+// The searches that are stored in the browser: recent ones, and saved ones that the server cannot store.
 import { box, form, kept, main, onClick, onContent, one } from "./dom.js";
 
 /** Maximum number of recent searches. */
@@ -21,6 +21,11 @@ export function startSaved() {
   form.addEventListener("submit", () => note(addressOf(box.value)));
   main.addEventListener("click", () => one("#save") && note(here()));
   onClick("#save", () => {
+    const monitors = one("#monitors")?.getAttribute("href");
+    if (monitors && form.getAttribute("action")?.endsWith("/") && !saved.get().includes(here())) {
+      const query = new URLSearchParams({ name: queryOf(location.href) });
+      return location.assign(monitors.replace(/monitors$/, `saved/add?${query}`));
+    }
     saved.set(saved.get().includes(here()) ? saved.get().filter((it) => it !== here()) : [here(), ...saved.get()]);
     show();
   });
@@ -42,7 +47,7 @@ function note(address) {
 function show() {
   one("#save")?.setAttribute("aria-pressed", String(saved.get().includes(here())));
   const forget = Object.assign(document.createElement("button"), { className: "quiet", textContent: "Clear recent" });
-  one("#searches")?.replaceChildren(line("Saved", saved.get()), line("Recent", recent.get(), forget));
+  one("#searches")?.replaceChildren(line("Saved in this browser", saved.get()), line("Recent", recent.get(), forget));
 }
 
 /** @type {(title: string, addresses: string[], end?: Node) => Node | string} */

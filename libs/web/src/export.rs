@@ -27,6 +27,7 @@ pub(super) fn links(query: &str, trend: Option<&str>) -> Markup {
     html! {
         p class="export" {
             @if let Some(trend) = trend { a href=(trend) { "Trend" } " · " }
+            a href=(address("/monitors/preview", &[("q", query)])) { "Monitor" } " · "
             "Export as " a href=(link("csv")) { "CSV" } " or " a href=(link("jsonl")) { "JSON Lines" }
         }
     }
@@ -67,7 +68,8 @@ pub(super) async fn download(visit: Visit) -> Result<Response, CodedError> {
 fn encode(answer: SearchResponse, format: Format, max_bytes: usize) -> (String, bool) {
     let summary = answer.summary.unwrap_or_default();
     let mut is_complete = !summary.more && !summary.partial;
-    let mut text = format.header(!summary.groups.is_empty());
+    let mut text = format
+        .header(!summary.groups.is_empty(), answer.files.iter().any(|it| it.history.is_some()));
     for group in summary.groups {
         text.push_str(&format.encode(&Row::Group(&GroupBody::from(group))));
     }

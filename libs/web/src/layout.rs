@@ -74,6 +74,8 @@ pub(super) struct Head<'a> {
     pub(super) account: &'a str,
     /// Whether to link to the administration pages.
     pub(super) has_admin_link: bool,
+    /// Whether the caller can store monitors and saved searches on the server.
+    pub(super) may_save: bool,
 }
 
 impl<'a> Head<'a> {
@@ -81,7 +83,9 @@ impl<'a> Head<'a> {
     pub(super) fn of(call: &'a CallerContext) -> Self {
         let is_signed_in = call.caller.credential.is_browser_credential();
         let account = if is_signed_in { call.caller.name.as_str() } else { "" };
-        Self { account, has_admin_link: admin::is_available(call), ..Self::default() }
+        let may_save =
+            call.cluster.is_some() && call.caller.require(ax_access::Scope::Search).is_ok();
+        Self { account, may_save, has_admin_link: admin::is_available(call), ..Self::default() }
     }
 }
 
@@ -125,13 +129,18 @@ pub(super) fn part(html: Markup) -> Response {
 
 /// Renders the tabs, which link to the same query in each kind of search.
 pub(super) fn tabs(query: &str, here: Tab) -> Markup {
+    let (kind, rest, for_files) = crate::history::search::split_query(query);
     html! {
         h1 class="unseen" { (here.words().1) ": " (Name(query)) }
         nav class="tabs" aria-label="Search type" {
             @for tab in [Tab::Code, Tab::Symbols, Tab::Files] {
                 @let (path, name, _) = tab.words();
-                @let current = (tab == here).then_some("page");
-                a href=(address(path, &[("q", query)])) aria-current=[current] { (name) }
+                @let current = (tab == here && kind.is_none()).then_some("page");
+                a href=(address(path, &[("q", &for_files)])) aria-current=[current] { (name) }
+            }
+            @for (name, word) in [("Diffs", "type:diff"), ("Commits", "type:commit")] {
+                @let link = address("/", &[("q", format!("{word} {rest}").trim_end())]);
+                a href=(link) aria-current=[(kind == Some(word)).then_some("page")] { (name) }
             }
             @if !query.is_empty() {
                 button class="quiet scripted" id="save" aria-pressed="false" { "Save" }
@@ -148,6 +157,7 @@ fn page_header(head: &Head<'_>) -> Markup {
             (search_box(head))
             button class="quiet scripted" id="help" { "Shortcuts" }
             nav aria-label="Site" {
+                @if head.may_save { a id="monitors" href="/monitors" { "Monitors" } }
                 @if head.has_admin_link { a id="admin" href="/admin" { "Admin" } }
                 a id="manual" href="/docs" { "Manual" }
                 @if !head.account.is_empty() {

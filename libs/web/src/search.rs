@@ -46,6 +46,9 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
             Query { shape, ..Query::clone(&parsed.query) }.written_like(&parsed.text, word);
     }
     let (limit, most) = bounds(&visit, shape)?;
+    if shape.history.is_some() {
+        return crate::history::search::show(&visit, &parsed, request, (limit, most)).await;
+    }
     let options = request.options.get_or_insert_default();
     let context = if params.text("context").is_empty() { 1 } else { options.context_lines };
     let context = shape.context.map_or(context, |it| it.value).min(MAX_CONTEXT);

@@ -48,6 +48,7 @@ pub(super) async fn page(state: &CallerContext, after: &str) -> Response {
             }
         }
         @if has_repositories { (onboarding::tour()) }
+        (crate::admin::saved::links(state))
         div id="searches" class="scripted" {}
         (sets)
         div class="cols" {

@@ -17,11 +17,13 @@ use ax_cli::{
     history::{blame::BlameArgs, diff::DiffArgs, log::LogArgs, trend::TrendArgs},
     keys::KeysArgs,
     login::WhoamiArgs,
+    monitors::MonitorsArgs,
     people::PeopleArgs,
     purge::PurgeArgs,
     refs::RefsArgs,
     replay::ReplayArgs,
     repos::ReposArgs,
+    saved::SavedArgs,
     scip::ScipArgs,
     search::SearchArgs,
     sets::SetsArgs,
@@ -146,6 +148,10 @@ pub enum Command {
     Keys(KeysArgs),
     /// List and manage named sets of repositories. See docs/guides/sets.md.
     Sets(SetsArgs),
+    /// Get notified when a push adds or removes a match. See docs/guides/monitors.md.
+    Monitors(MonitorsArgs),
+    /// List and manage saved searches.
+    Saved(SavedArgs),
     /// Upload and manage SCIP indexes for precise navigation. See docs/guides/scip.md.
     Scip(ScipArgs),
     /// Grant roles and repository access to users. See docs/guides/permissions.md.

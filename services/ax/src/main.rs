@@ -61,6 +61,8 @@ fn main() -> ExitCode {
         Command::Whoami(args) => ax_cli::run_or_fail(ax_cli::login::whoami(args)),
         Command::Keys(args) => ax_cli::run_or_fail(ax_cli::keys::run(args)),
         Command::Scip(args) => ax_cli::run_or_fail(ax_cli::scip::run(args)),
+        Command::Monitors(args) => ax_cli::run_or_fail(ax_cli::monitors::run(args)),
+        Command::Saved(args) => ax_cli::run_or_fail(ax_cli::saved::run(args)),
         Command::Sets(args) => ax_cli::run_or_fail(ax_cli::sets::run(args)),
         Command::Grants(args) => ax_cli::run_or_fail(ax_cli::grants::run(args)),
         Command::People(args) => ax_cli::run_or_fail(ax_cli::people::run(args)),

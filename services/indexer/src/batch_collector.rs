@@ -50,6 +50,8 @@ pub(crate) struct BatchCollector {
     has_push: bool,
     /// The size of the current import so far, and the time when its last record was read.
     import: Option<(usize, Instant)>,
+    /// The time when the last commit in the buffer was read.
+    commit_at: Option<Instant>,
     /// The error that occurred after the buffered records.
     failure: Option<LogError>,
 }
@@ -68,6 +70,7 @@ impl BatchCollector {
             opened_at,
             has_push: false,
             import: None,
+            commit_at: None,
             failure,
         }
     }
@@ -107,7 +110,7 @@ impl BatchCollector {
     /// Takes the buffered records.
     pub fn take(&mut self) -> Vec<Batch> {
         (self.num_bytes, self.num_records, self.opened_at) = (0, 0, None);
-        self.has_push = false;
+        (self.has_push, self.commit_at) = (false, None);
         std::mem::take(&mut self.pending)
     }
 
@@ -127,12 +130,13 @@ impl BatchCollector {
 
     /// Returns the age until which the batch waits for more records.
     fn wanted_age(&self, min_age: Duration) -> Duration {
-        let may_wait = self.is_importing() && !self.has_push && self.num_bytes < IMPORT_BATCH_BYTES;
+        let last_at = self.last_import_at().max(self.commit_at);
+        let may_wait = last_at.is_some() && !self.has_push && self.num_bytes < IMPORT_BATCH_BYTES;
         if !may_wait {
             return min_age;
         }
         let mut age = IMPORT_BATCH_AGE;
-        if let (Some(opened_at), Some((_, last_at))) = (self.opened_at, self.import)
+        if let (Some(opened_at), Some(last_at)) = (self.opened_at, last_at)
             && self.num_bytes < SLOW_IMPORT_BATCH_BYTES
         {
             // A pause can mean that ingest is waiting for this batch to be published.
@@ -151,9 +155,15 @@ impl BatchCollector {
         self.num_bytes += batch.records.iter().map(size).sum::<usize>();
         self.num_records += batch.records.len();
         self.has_push |= !batch.records.iter().all(codec::is_import);
-        let imported: usize = batch.records.iter().filter(|r| codec::is_import(r)).map(size).sum();
+        // An import of commits must not delay the completion of imported files.
+        let files =
+            batch.records.iter().filter(|it| codec::is_import(it) && !codec::is_history(it));
+        let imported: usize = files.map(size).sum();
         if imported > 0 {
             self.import = Some((self.imported_bytes().saturating_add(imported), Instant::now()));
+        }
+        if batch.records.iter().any(codec::is_history) {
+            self.commit_at = Some(Instant::now());
         }
         self.opened_at.get_or_insert_with(Instant::now);
         self.pending.push(batch);

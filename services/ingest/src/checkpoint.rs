@@ -8,8 +8,8 @@ use ax_cluster::{facts_from_proto, facts_to_proto};
 use ax_ingest_git::state::{BranchAt, Limits, RepositoryState, Totals};
 use ax_model::{BranchHistory, BranchOrigin, RepoName, VersionToken};
 use ax_proto::cluster::{
-    BranchAddition, BranchPosition, EmissionLimits, IngestCheckpoint, PendingEmission,
-    RepositoryFacts, UnreadableFile,
+    BranchAddition, BranchPosition, EmissionLimits, HistoryHead, IngestCheckpoint,
+    MonitoredBranches, PendingEmission, RepositoryFacts, UnreadableFile,
 };
 use bytes::Bytes;
 use gix::ObjectId;
@@ -103,9 +103,10 @@ pub fn with_pending(
     checkpoint: Option<IngestCheckpoint>,
     target: &Written,
 ) -> IngestCheckpoint {
+    let monitored = checkpoint.as_ref().and_then(monitored);
     let mut checkpoint = checkpoint.filter(|known| known.log_id == log_id).unwrap_or_else(|| {
         let (name, log_id) = (name.to_string(), log_id.to_owned());
-        IngestCheckpoint { name, log_id, ..Default::default() }
+        IngestCheckpoint { name, log_id, monitored, ..Default::default() }
     });
     let pending = pending(&target.state, target.as_of);
     if !checkpoint.pending.contains(&pending) {
@@ -119,6 +120,25 @@ pub fn with_pending(
         checkpoint.pending.reverse();
     }
     checkpoint
+}
+
+/// Returns the commits of the complete state's branches. A plain directory has none.
+pub fn heads(checkpoint: &IngestCheckpoint) -> Vec<HistoryHead> {
+    let branches = checkpoint.branches.iter().filter(|branch| !branch.commit.is_empty());
+    branches.map(|it| HistoryHead { name: it.name.clone(), commit: it.commit.clone() }).collect()
+}
+
+/// Returns the branches up to which monitors have run, or `None` before the first import ends.
+pub fn monitored(checkpoint: &IngestCheckpoint) -> Option<MonitoredBranches> {
+    match checkpoint.at_ms {
+        _ if checkpoint.removed_at_ms > 0 => None,
+        0 => checkpoint.monitored.clone().filter(|it| it.at_ms > 0),
+        at_ms => Some(MonitoredBranches {
+            heads: heads(checkpoint),
+            at_ms,
+            ..checkpoint.monitored.clone().unwrap_or_default()
+        }),
+    }
 }
 
 fn pending(state: &RepositoryState, as_of: u32) -> PendingEmission {

@@ -1,5 +1,6 @@
 //! Implements [`crate::ports`] for a real cluster, using `ax-cluster` and `ax-store`.
 
+use crate::monitors::{ActiveMonitors, MonitorCatalogue};
 use crate::{
     IngestError, PublishedOffsets,
     filter::UsedFilters,
@@ -77,6 +78,7 @@ pub struct ClusterRecords {
     requests: OnceLock<Table<IngestRequest>>,
     /// Filters recorded in the checkpoints, cached when all checkpoints are first read.
     used_filters: OnceCell<UsedFilters>,
+    monitors: MonitorCatalogue,
 }
 
 impl ClusterRecords {
@@ -94,6 +96,7 @@ impl ClusterRecords {
             registrations,
             progress: cluster.table(),
             names: Mutex::default(),
+            monitors: MonitorCatalogue::new(cluster.clone(), store.clone()),
             replicator: Replicator::new(cluster.clone(), store),
             cluster,
             lease: Mutex::default(),
@@ -360,6 +363,18 @@ impl Records for ClusterRecords {
 
     async fn forget_overtaken(&self, name: &RepoName) -> Result<(), IngestError> {
         Ok(self.replicator.forget_overtaken(name.as_str()).await?)
+    }
+
+    async fn require_history(&self) -> Result<(), ax_model::CodedError> {
+        self.cluster.require_history().await
+    }
+
+    async fn monitors(&self) -> Result<ActiveMonitors, IngestError> {
+        self.monitors.active().await
+    }
+
+    async fn submit_events(&self, events: &[ax_proto::monitors::Event]) -> Result<(), IngestError> {
+        self.monitors.submit(events).await
     }
 
     async fn show(&self, progress: IngestProgress) -> Result<(), IngestError> {

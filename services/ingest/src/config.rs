@@ -28,6 +28,8 @@ pub struct IngestConfig {
     pub default_spread: u32,
     /// Maximum number of indexed branches per repository. The rest are listed as omitted.
     pub max_branches: usize,
+    /// Whether history may be indexed. If not, existing history indexes are deleted.
+    pub allows_history: bool,
     /// Whether the contents of submodules are indexed.
     pub submodules: bool,
     /// Hosts that submodules may be fetched from, in addition to the repository's own host.
@@ -90,6 +92,7 @@ impl Default for IngestConfig {
             readers: 2,
             default_spread: 4,
             max_branches: 16,
+            allows_history: true,
             submodules: true,
             submodule_hosts: Vec::new(),
             max_entries: 50_000_000,

@@ -19,6 +19,7 @@ pub mod history;
 #[cfg(feature = "test-support")]
 pub mod memory;
 mod merge_host_facts;
+pub mod monitors;
 pub mod plan;
 pub mod ports;
 mod published_offsets;

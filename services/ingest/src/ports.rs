@@ -159,6 +159,24 @@ pub trait Records: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Fails if a member of the cluster is too old to read indexed commits.
+    async fn require_history(&self) -> Result<(), ax_model::CodedError> {
+        Ok(())
+    }
+
+    /// Returns the monitors that are not paused.
+    async fn monitors(&self) -> Result<crate::monitors::ActiveMonitors, IngestError> {
+        Ok(Default::default())
+    }
+
+    /// Stores the events of those monitors durably, for delivery.
+    async fn submit_events(
+        &self,
+        _events: &[ax_proto::monitors::Event],
+    ) -> Result<(), IngestError> {
+        Ok(())
+    }
+
     /// Publishes the progress of an import.
     async fn show(&self, progress: IngestProgress) -> Result<(), IngestError>;
 

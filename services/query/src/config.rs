@@ -26,6 +26,8 @@ pub struct QueryConfig {
     pub advertise_grpc: String,
     /// Authentication and authorisation settings.
     pub access: AccessSettings,
+    /// The targets that monitors may use, or `None` if this node delivers no events.
+    pub monitors: Option<ax_monitors::MonitorSettings>,
     /// Allowed origins for requests to `/mcp`.
     pub mcp_origins: Vec<String>,
     /// Advertised HTTP URL. If empty, the bound address is used.
@@ -114,6 +116,7 @@ impl QueryConfig {
             metrics: None,
             grpc: None,
             access: AccessSettings::default(),
+            monitors: None,
             mcp_origins: Vec::new(),
             advertise_grpc: String::new(),
             advertise_http: String::new(),

@@ -15,6 +15,7 @@
 //! - `ax-query-node-web`: the web UI
 
 pub mod config;
+mod courier;
 mod deps;
 mod generations;
 mod grpc;

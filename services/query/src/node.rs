@@ -153,7 +153,7 @@ impl QueryNode {
             deps,
             remote,
             generations,
-            cluster: view,
+            cluster: view.clone(),
             gate: gate.clone(),
             cache,
             storage: Arc::new(storage),
@@ -164,6 +164,15 @@ impl QueryNode {
             leaving: leaving.clone(),
         });
         background.spawn(following);
+        if let Some((view, settings)) = view.zip(config.monitors.clone()) {
+            let courier =
+                crate::courier::NodeCourier::new(servings.clone(), gate.clone(), settings);
+            background.spawn(ax_monitors::deliver_events(
+                view.cluster,
+                view.monitor_queue,
+                courier,
+            ));
+        }
         let mut node = Self {
             servings: servings.clone(),
             http: None,

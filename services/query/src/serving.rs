@@ -130,6 +130,7 @@ impl Shared {
             storage: self.storage.clone(),
             store: Arc::new((deps.store.clone(), deps.store.snapshots())),
             scip: self.scip.clone(),
+            monitors: Arc::new(self.config.monitors.clone().unwrap_or_default()),
             admin: deps.admin.clone(),
             gate: self.gate.clone(),
             render_metrics: deps.render_metrics.clone(),

@@ -70,6 +70,7 @@ impl Fold {
         let repo = change.key.repo.to_string();
         let key = Key { repo: repo.clone(), path: change.key.path };
         match change.body {
+            ChangeBody::DeleteHistory => {}
             ChangeBody::Put(versions) => drop(self.files.insert(key, versions)),
             ChangeBody::Delete => drop(self.files.remove(&key)),
             ChangeBody::DeleteRepository => {

@@ -138,7 +138,14 @@ async fn run_job(task: Task) -> Result<Option<Outcome>> {
 async fn register(name: &str, removed: bool) -> Result<()> {
     trace::note(format_args!("OPERATOR {} {name}", if removed { "removes" } else { "adds" }));
     let (replicator, source) = (operator().replicator(), Repository::source(name));
-    let wanted = Registration { name: name.to_owned(), source, removed, ..Default::default() };
+    let history_depth = if world().commits.is_enabled { u32::MAX } else { 0 };
+    let wanted = Registration {
+        name: name.to_owned(),
+        source,
+        removed,
+        history_depth,
+        ..Default::default()
+    };
     loop {
         let num_losses = world().etcd.num_losses;
         let found = replicator.find_registration(name).await?;
@@ -172,6 +179,6 @@ async fn request_rebuild(shard: ShardId) -> Result<()> {
     Ok(())
 }
 
-fn operator() -> Process {
+pub fn operator() -> Process {
     Process { id: "operator".into(), machine: None }
 }

@@ -1,5 +1,6 @@
 //! Real git repositories with one branch, whose content is known.
 
+use crate::monitors;
 use crate::{kernel, random, roles::INLINE_BYTES, trace, world::world};
 use anyhow::{Result, anyhow};
 use gix::{
@@ -18,6 +19,8 @@ pub struct Repository {
     /// The files before the last push.
     before: BTreeMap<String, ObjectId>,
     git: gix::Repository,
+    /// The commits of the branch, oldest first. Empty unless the seed has monitors.
+    pub commits: Vec<String>,
 }
 
 impl Repository {
@@ -28,7 +31,8 @@ impl Repository {
         fs::write(format!("{name}/config"), "[core]\nbare = true\n")?;
         let git = gix::open_opts(name, gix::open::Options::isolated())?;
         let (files, before) = Default::default();
-        let mut repository = Self { name: name.to_owned(), files, before, git };
+        let mut repository =
+            Self { name: name.to_owned(), files, before, git, commits: Vec::new() };
         repository.edit(8)?;
         repository.commit()?;
         Ok(repository)
@@ -64,7 +68,7 @@ impl Repository {
         Ok(())
     }
 
-    fn commit(&self) -> Result<()> {
+    fn commit(&mut self) -> Result<()> {
         let (mut tree, mut shown) = (Vec::new(), String::new());
         for (path, blob) in &self.files {
             tree.extend_from_slice(format!("100644 {path}\0").as_bytes());
@@ -73,10 +77,19 @@ impl Repository {
         }
         let tree = self.write(Kind::Tree, &tree)?;
         let who = format!("A <a@example.com> {} +0000", kernel::true_ms() / 1000);
-        let commit = format!("tree {tree}\nauthor {who}\ncommitter {who}\n\nPush\n");
+        let has_history = world().commits.is_enabled;
+        if has_history && self.name != monitors::WATCHED && random::chance(30) {
+            self.commits.pop(); // a force push
+        }
+        let parent = self.commits.last().map(|id| format!("parent {id}\n")).unwrap_or_default();
+        let commit = format!("tree {tree}\n{parent}author {who}\ncommitter {who}\n\nPush\n");
         let commit = self.write(Kind::Commit, commit.as_bytes())?;
         trace::note(format_args!("PUSH {}:{shown}", self.name));
         trace::count("pushes");
+        if has_history {
+            self.commits.push(commit.to_string());
+            monitors::note_push(self);
+        }
         Ok(fs::write(format!("{}/refs/heads/main", self.name), format!("{commit}\n"))?)
     }
 

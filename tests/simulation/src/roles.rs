@@ -1,6 +1,7 @@
 //! Starts the real roles on the simulated services. Periods of minutes and hours are seconds here, and limits are
 //! small, so that a short run merges, collects and sweeps.
 
+use crate::monitors;
 use crate::{
     backends::{BucketClient, EtcdClient, LeafClient, StreamClient},
     process::Process,
@@ -80,6 +81,13 @@ impl Host {
             history: Duration::ZERO,
         };
         let (process, log) = (&self.process, self.process.log());
+        if world().commits.is_enabled {
+            tokio::spawn(ax_cluster::monitors::maintain(
+                process.cluster(),
+                process.store(),
+                |_| {},
+            ));
+        }
         let open: OpenLog = Arc::new(move || Box::pin(std::future::ready(Ok(log.clone()))));
         let member = self.member(Role::Coordinator);
         let coordinator = Coordinator::new(process.cluster(), process.store(), config, member)
@@ -160,6 +168,9 @@ impl Host {
         if let Some(machine) = self.process.machine {
             let runtime = tokio::runtime::Handle::current();
             world().machines[machine].node = Some((runtime, Arc::downgrade(&node)));
+        }
+        if world().commits.is_enabled {
+            monitors::start(&self.process, node.clone());
         }
         self.shutdown.run_until_cancelled(searcher::run(self, &node)).await;
         node.start_leaving();

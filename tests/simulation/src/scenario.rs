@@ -1,5 +1,6 @@
 //! One run: a cluster starts, works under faults for a while, is left alone, and has to become right.
 
+use crate::monitors;
 use crate::{
     damage,
     faults::Fault,
@@ -52,6 +53,7 @@ pub fn run(seed: Seed, is_printed: bool) -> ! {
     random::start(seed.number);
     trace::start(is_printed);
     // This thread may have drawn the keys of its hash tables already, from the real system.
+    world().commits.is_enabled = !seed.damage && seed.number.is_multiple_of(5);
     kernel::spawn("scenario", move || {
         let played = process::runtime("scenario").block_on(play(seed.damage));
         trace::end(played.err().map(|error| format!("scenario: {error:#}")))
@@ -63,6 +65,9 @@ pub fn run(seed: Seed, is_printed: bool) -> ! {
 
 async fn play(has_damage: bool) -> Result<()> {
     let settings = build_cluster(has_damage);
+    if world().commits.is_enabled {
+        monitors::add_monitor().await?;
+    }
     tokio::spawn(tick(settings));
     let repositories = REPOSITORIES.into_iter().map(Repository::create);
     let mut repositories = repositories.collect::<Result<Vec<_>>>()?;
@@ -155,7 +160,7 @@ async fn settle(settings: Settings, repositories: &[Repository]) -> Result<()> {
         pause(2 * TICK).await;
         let generations = operator::generations(settings).await?;
         let checked = invariants::check_settled(&world(), &generations, &files);
-        match checked {
+        match checked.and_then(|()| monitors::check_settled(&world(), repositories)) {
             Ok(()) => return Ok(()),
             Err(violation) if kernel::now() > deadline => trace::end(Some(violation.to_string())),
             Err(_) => {}

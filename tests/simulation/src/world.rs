@@ -17,6 +17,8 @@ pub struct World {
     pub etcd: Etcd,
     pub stream: Stream,
     pub checker: Checker,
+    /// The commits that monitors and history searches have reported.
+    pub commits: crate::monitors::Observed,
 }
 
 /// The world of this run. Must not be held while the thread waits.

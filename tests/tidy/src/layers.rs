@@ -31,6 +31,7 @@ const LAYERS: &[(&str, u32)] = &[
     ("ax-cluster", 3),
     ("ax-history", 3),
     ("ax-client", 4),
+    ("ax-monitors", 4),
     ("ax-plugins", 4),
     ("ax-snapshots", 4),
     ("ax-query-node-search", 5),

@@ -47,6 +47,12 @@ pub fn is_import(record: &Record) -> bool {
     record.headers.iter().any(|(name, _)| name == IMPORT)
 }
 
+/// Checks whether a record belongs to the history index.
+pub fn is_history(record: &Record) -> bool {
+    let path = record.key.get(repository_name(&record.key).len() + 1..);
+    path.is_some_and(|path| path.starts_with(ax_model::HISTORY_PREFIX.as_bytes()))
+}
+
 /// Returns the record's repository name (as bytes) and its producer's takeover number.
 pub fn takeover(record: &Record) -> Option<(&[u8], u64)> {
     let (_, number) = record.headers.iter().find(|(name, _)| name == TAKEOVER)?;
@@ -164,7 +170,9 @@ fn is_deletion(body: &ChangeBody) -> bool {
     match body {
         ChangeBody::Delete => true,
         ChangeBody::Put(versions) => versions.is_empty(),
-        ChangeBody::DeleteRepository | ChangeBody::Repository(_) => false,
+        ChangeBody::DeleteRepository | ChangeBody::DeleteHistory | ChangeBody::Repository(_) => {
+            false
+        }
     }
 }
 

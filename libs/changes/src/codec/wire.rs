@@ -18,6 +18,7 @@ pub(super) fn to_proto(change: &Change) -> proto::Change {
         }
         ChangeBody::Delete => Body::Delete(proto::Deletion {}),
         ChangeBody::DeleteRepository => Body::DeleteRepository(proto::RepositoryDeletion {}),
+        ChangeBody::DeleteHistory => Body::DeleteHistory(proto::RepositoryDeletion {}),
         ChangeBody::Repository(info) => Body::Repository(repository_to_message(info)),
     };
     proto::Change {
@@ -36,9 +37,10 @@ pub(super) fn from_proto(key: DocKey, message: proto::Change) -> Result<Change, 
         return Err(DecodeError::KeyMismatch { key: key.to_string(), value });
     }
     let body = match message.body.ok_or_else(|| bad("body", "a body of a known kind"))? {
-        Body::Put(put) => ChangeBody::Put(versions_from(put)?),
+        Body::Put(put) => ChangeBody::Put(versions_from(&key, put)?),
         Body::Delete(_) => ChangeBody::Delete,
         Body::DeleteRepository(_) => ChangeBody::DeleteRepository,
+        Body::DeleteHistory(_) => ChangeBody::DeleteHistory,
         Body::Repository(info) => {
             ChangeBody::Repository(repository_from_message(key.repo.clone(), info))
         }
@@ -60,6 +62,9 @@ pub(super) fn check_place(key: &DocKey, body: &ChangeBody) -> Result<(), DecodeE
         }
         ChangeBody::DeleteRepository | ChangeBody::Repository(_) if !key.is_repo() => {
             Err(bad("path", "an empty path for a repository-level change"))
+        }
+        ChangeBody::DeleteHistory if key.path != ax_model::HISTORY_PREFIX => {
+            Err(bad("path", "`/history/` for the deletion of a history"))
         }
         _ => Ok(()),
     }
@@ -93,11 +98,17 @@ fn version_to(version: &FileVersion) -> proto::FileVersion {
     }
 }
 
-fn versions_from(put: proto::Versions) -> Result<Vec<FileVersion>, DecodeError> {
+fn versions_from(key: &DocKey, put: proto::Versions) -> Result<Vec<FileVersion>, DecodeError> {
     if put.versions.is_empty() {
         return Err(bad("put.versions", "at least one version"));
     }
-    put.versions.into_iter().map(version_from).collect()
+    let versions: Vec<_> = put.versions.into_iter().map(version_from).collect::<Result<_, _>>()?;
+    let is_binary = |it: &FileVersion| matches!(&it.content, Content::Inline(text) if str::from_utf8(text).is_err());
+    // A commit's documents are Protocol Buffers messages.
+    if !key.is_history() && versions.iter().any(is_binary) {
+        return Err(bad("put.versions.inline", "valid UTF-8"));
+    }
+    Ok(versions)
 }
 
 fn version_from(version: proto::FileVersion) -> Result<FileVersion, DecodeError> {
@@ -127,9 +138,6 @@ fn content_from(content: Option<proto::file_version::Content>) -> Result<Content
     match content
         .ok_or_else(|| bad("put.versions.content", "inline text, a stored blob or a skip reason"))?
     {
-        Wire::Inline(text) if std::str::from_utf8(&text).is_err() => {
-            Err(bad("put.versions.inline", "valid UTF-8"))
-        }
         Wire::Inline(text) => Ok(Content::Inline(text)),
         Wire::Stored(blob) => {
             let hash = blob.hash.as_ref().try_into();

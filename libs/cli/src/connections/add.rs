@@ -66,6 +66,10 @@ pub struct AddArgs {
     /// Leave out the files that match a glob in `.gitignore` syntax.
     #[arg(long = "exclude-path", value_name = "GLOB")]
     exclude_paths: Vec<String>,
+    /// Index commits for `type:commit` and `type:diff`: `all`, `off`, or a number of commits. This
+    /// makes secrets that were removed searchable.
+    #[arg(long, value_name = "DEPTH")]
+    history: Option<String>,
     /// Interval between syncs with the code host. Defaults to 300.
     #[arg(long, value_name = "SECONDS", default_value_t, hide_default_value = true)]
     sync_seconds: u32,
@@ -132,6 +136,7 @@ pub async fn run(api: &Client, args: AddArgs) -> Result<Reply<ConnectionTask>, A
         branches: args.branches,
         include_paths: args.include_paths,
         exclude_paths: args.exclude_paths,
+        history: args.history.unwrap_or_default(),
         sync_seconds: args.sync_seconds,
         paused: args.paused,
     };

@@ -77,6 +77,9 @@ impl Formatter {
         file: &FileBody,
         footer: &[String],
     ) -> io::Result<()> {
+        if file.history.is_some() {
+            return super::commit::print(out, file, self.styles, self.headings, self.escapes);
+        }
         let Some(lines) = self.select_lines(file) else {
             self.num_repeated += 1;
             return Ok(());
@@ -214,7 +217,12 @@ impl Formatter {
 
 /// Highlights the matches, ignoring invalid ranges. For a terminal, strips a trailing carriage
 /// return and escapes control characters. For a pipe, leaves the text unchanged.
-fn highlight(text: &str, ranges: &[(usize, usize)], styles: Styles, to_terminal: bool) -> String {
+pub(super) fn highlight(
+    text: &str,
+    ranges: &[(usize, usize)],
+    styles: Styles,
+    to_terminal: bool,
+) -> String {
     let text = if to_terminal { text.strip_suffix('\r').unwrap_or(text) } else { text };
     let shown = |text: &'_ str| match to_terminal {
         true => visible(text).into_owned(),

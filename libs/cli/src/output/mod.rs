@@ -1,6 +1,7 @@
 //! The output of `ax search` and `ax refs`: options, line formats, hyperlinks and the pager.
 
 pub(crate) mod branches;
+pub(crate) mod commit;
 mod format;
 mod links;
 mod notebook;

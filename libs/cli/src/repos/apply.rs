@@ -36,6 +36,8 @@ struct DeclaredRepository {
     include_paths: Option<Vec<String>>,
     exclude_paths: Option<Vec<String>>,
     use_ignore_files: Option<bool>,
+    #[serde(default, deserialize_with = "ax_proto::text_or_number")]
+    history: String,
     archived: Option<bool>,
     fork: Option<bool>,
     public: Option<bool>,
@@ -129,6 +131,7 @@ async fn register(
         allow_removals: false,
         include_paths: repository.include_paths,
         exclude_paths: repository.exclude_paths,
+        history: repository.history,
         use_ignore_files: repository.use_ignore_files,
         archived,
         fork,

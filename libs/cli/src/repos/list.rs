@@ -104,6 +104,12 @@ pub fn state(repo: &KnownRepository) -> String {
     let (progress, state) = (&repo.progress.clone().unwrap_or_default(), repo.state.clone());
     let failure = progress.failure.clone();
     let state = match progress.phase.as_str() {
+        "done"
+            if state != "removing"
+                && let Some(pending) = repo.history.as_ref().and_then(|it| it.pending()) =>
+        {
+            format!("{state}, {pending}")
+        }
         "" | "done" | "failed" => state,
         _ if state == "removing" => format!("{state} {}", share(progress)),
         phase => format!("{phase} {}", share(progress)),

@@ -96,7 +96,7 @@ pub enum ReposAction {
     },
 }
 
-/// Flags that select a repository's files. An omitted flag keeps its current value.
+/// Flags that select a repository's files and commits. An omitted flag keeps its current value.
 #[derive(Debug, Args)]
 pub struct PathArgs {
     /// Index only the files that match a glob in `.gitignore` syntax. Can be repeated. Pass an
@@ -114,6 +114,10 @@ pub struct PathArgs {
     /// Index a plain directory's files even if `.gitignore`, `.ignore` or `.rgignore` lists them.
     #[arg(long)]
     pub no_ignore: bool,
+    /// Index commits for `type:commit` and `type:diff`: `all`, `off`, or a number of commits. This
+    /// makes secrets that were removed searchable.
+    #[arg(long, value_name = "DEPTH")]
+    pub history: Option<String>,
 }
 
 /// Repository metadata flags. An omitted flag keeps its current value, or takes it from the code
@@ -169,6 +173,7 @@ pub async fn run(args: ReposArgs) -> ExitCode {
                     allow_removals: *allow_removals,
                     include_paths: given_globs(&paths.include_paths),
                     exclude_paths: given_globs(&paths.exclude_paths),
+                    history: paths.history.clone().unwrap_or_default(),
                     use_ignore_files: (paths.ignore || paths.no_ignore).then_some(paths.ignore),
                     archived,
                     fork,

@@ -55,6 +55,7 @@ fn print_facts(repo: &KnownRepository) {
         ("not indexed", repo.branches_left_out.join(", ")),
         ("include", repo.include_paths.join(", ")),
         ("exclude", repo.exclude_paths.join(", ")),
+        ("history", repo.history.as_ref().map(ToString::to_string).unwrap_or_default()),
         ("files", repo.num_files.to_string()),
         ("text", format_bytes(repo.num_bytes)),
         ("skipped", repo.num_skipped.to_string()),

@@ -114,7 +114,11 @@ impl Export {
     /// Encodes rows, after the header if they are the first.
     fn encode_rows(&mut self, found: &[Row<'_>]) -> String {
         let has_groups = matches!(found.first(), Some(Row::Group(_)));
-        let mut text = if self.has_header { String::new() } else { self.format.header(has_groups) };
+        let mut text = if self.has_header {
+            String::new()
+        } else {
+            self.format.header(has_groups, matches!(found.first(), Some(Row::Change(_))))
+        };
         self.has_header = true;
         text.extend(found.iter().map(|row| self.format.encode(row)));
         text
@@ -170,7 +174,7 @@ mod tests {
 
     #[test]
     fn header_is_written_once_even_without_results() {
-        let header = Format::Csv.header(false);
+        let header = Format::Csv.header(false, false);
         assert_eq!(exported(&[("summary", "{}")]).1, header);
         let text = exported(&[("file", FILE), ("file", FILE), ("summary", "{}")]).1;
         assert!(text.starts_with(&header) && text.lines().count() == 3, "{text}");

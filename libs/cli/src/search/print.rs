@@ -46,6 +46,8 @@ pub struct Printer {
     counts: bool,
     /// Number of files with more matching lines than were printed.
     num_cut: u64,
+    /// The kind of result: `file` or `commit`.
+    noun: &'static str,
     /// Set when the summary arrives.
     pub outcome: Option<Outcome>,
 }
@@ -54,7 +56,11 @@ impl Printer {
     /// Creates a printer for the given arguments.
     pub fn new(args: &SearchArgs, checkout: Option<Checkout>) -> Self {
         let formatter = Formatter::new(&args.output, &args.server.server, checkout);
-        let lists_all = args.all || args.output.show_branch || args.output.local;
+        let query = crate::query_args::query(&args.query);
+        let is_history = ax_query::mentions_history(&query)
+            && ax_query::interpret(&query, &Default::default())
+                .is_ok_and(|it| it.query.shape.history.is_some());
+        let lists_all = args.all || is_history || args.output.show_branch || args.output.local;
         Self {
             held: (formatter.headings && !lists_all).then(Vec::new),
             json: args.json,
@@ -65,6 +71,7 @@ impl Printer {
             bounds_lines: args.max_lines.is_some(),
             counts: args.query.iter().any(|word| word.contains("count:")),
             num_cut: 0,
+            noun: if is_history { "commit" } else { "file" },
             outcome: None,
         }
     }
@@ -75,7 +82,7 @@ impl Printer {
             "file" => {
                 let file: FileBody = read(&event.data)?;
                 if self.json {
-                    self.num_cut += u64::from(is_cut(&file));
+                    self.num_cut += u64::from(file.has_more_lines());
                     writeln!(self.out, "{}", event.data)?;
                 } else if let Some(held) = &mut self.held {
                     held.push(file);
@@ -103,7 +110,7 @@ impl Printer {
     }
 
     fn file(&mut self, file: &FileBody, footer: &[String]) -> io::Result<()> {
-        self.num_cut += u64::from(is_cut(file));
+        self.num_cut += u64::from(file.has_more_lines());
         self.formatter.file_with_footer(&mut self.out, file, footer)
     }
 
@@ -132,10 +139,10 @@ impl Printer {
     /// Formats the numbers of matching files and lines.
     fn format_totals(&self, files: u64, lines: u64) -> String {
         if self.is_terminal {
-            format!("{}, {}", ax_common::plural(files, "file"), ax_common::plural(lines, "line"))
+            format!("{}, {}", ax_common::plural(files, self.noun), ax_common::plural(lines, "line"))
         } else {
             // Scripts parse "N files, M lines", so piped output keeps the plural even for 1.
-            format!("{files} files, {lines} lines")
+            format!("{files} {}s, {lines} lines", self.noun)
         }
     }
 
@@ -160,7 +167,7 @@ impl Printer {
             let seconds = summary.elapsed_us as f64 / 1e6;
             let note = format!(
                 "{least}{}, {} in {seconds:.3} s",
-                ax_common::plural(files, "file"),
+                ax_common::plural(files, self.noun),
                 ax_common::plural(lines, "line")
             );
             writeln!(self.out, "{}", paint(self.formatter.styles.faint, &note))?;
@@ -185,20 +192,14 @@ impl Printer {
         } else if more {
             eprintln!("ax: there are more results; use --limit N or --all to see them");
         }
+        let noun = self.noun;
         let files = match self.num_cut {
             0 => return,
-            1 => "1 file has",
-            num => &format!("{num} files have"),
+            1 => format!("1 {noun} has"),
+            num => format!("{num} {noun}s have"),
         };
-        eprintln!("ax: {files} more matching lines; use --lines N to show N lines per file");
+        eprintln!("ax: {files} more matching lines; use --lines N to show N lines per {noun}");
     }
-}
-
-/// Checks whether the file has more matching lines than the response includes.
-fn is_cut(file: &FileBody) -> bool {
-    let lines = &file.lines;
-    let listed = lines.iter().filter(|line| !line.ranges.is_empty()).count() as u64;
-    listed > 0 && file.num_matched_lines > listed
 }
 
 fn read<T: DeserializeOwned>(data: &str) -> Result<T, Stop> {

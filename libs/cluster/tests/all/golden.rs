@@ -56,6 +56,7 @@ fn a_registration() {
     check(
         include_bytes!("../../testdata/registration-v1.pb"),
         Registration {
+            history_depth: 0,
             removals_allowed_at_ms: 0,
             purged: None,
             paths: None,

@@ -80,7 +80,8 @@ impl SegmentBuilder {
     /// Detects each document's language. Ambiguous file names require slow regex checks on the
     /// text.
     fn detect_languages(&mut self, chunk: &mut [PendingDoc]) {
-        let unknown = chunk.par_iter_mut().filter(|it| it.language.is_none());
+        let has_files = !self.is_history;
+        let unknown = chunk.par_iter_mut().filter(|it| has_files && it.language.is_none());
         unknown.for_each(|it| it.language = languages::detect(&it.path, &it.text));
         for pending in chunk {
             let name = pending.language.map_or("", |language| language.name);

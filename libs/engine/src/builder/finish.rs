@@ -79,6 +79,7 @@ impl SegmentBuilder {
             num_tombstones: self.keys.num_tombstones(),
             sections: Vec::new(),
             rules: self.rules.get(),
+            is_history: self.is_history,
             num_unparsed: unparsed.clone().count() as u64,
             unparsed_bytes: unparsed.map(|doc| doc.text.end - doc.text.start).sum(),
             tokenizer: match self.tokenizer {

@@ -80,6 +80,7 @@ pub struct SegmentBuilder {
     pending_bytes: usize,
     text_bytes: u64,
     is_provisional: bool,
+    is_history: bool,
 }
 
 /// Interned strings that document records refer to.
@@ -132,6 +133,7 @@ impl SegmentBuilder {
             pending_bytes: 0,
             text_bytes: 0,
             is_provisional: false,
+            is_history: false,
             options,
         })
     }
@@ -147,6 +149,12 @@ impl SegmentBuilder {
     /// measured, so a busy machine defers no more than an idle one.
     pub fn parse_within(&mut self, limit: Duration) {
         self.budget.limit = Some(limit);
+    }
+
+    /// Makes this a segment of commits, which need no languages, definitions or ranking statistics.
+    /// Call this before adding the first document.
+    pub fn hold_history(&mut self) {
+        self.is_history = true;
     }
 
     /// Sets the tokenizer. Call this before adding the first document.

@@ -143,7 +143,7 @@ impl SegmentBuilder {
             language,
             known,
             findings,
-            is_provisional,
+            is_provisional: is_provisional || self.is_history,
         });
     }
 }

@@ -146,6 +146,7 @@ pub(crate) fn manifest_entry(footer: &SegmentFooter) -> SegmentEntry {
         analysed: 0,
         is_provisional: false,
         rules: footer.rules,
+        is_history: footer.is_history,
     }
 }
 

@@ -170,6 +170,9 @@ fn hull(parts: &[LiveSegment]) -> OffsetRange {
 /// Adds a segment's live content to `builder`. Repository deletions go first, because they only
 /// apply to older segments. The other keys are unique, so their order does not matter.
 fn copy(part: &LiveSegment, how: Copying, builder: &mut SegmentBuilder) -> Result<()> {
+    if part.segment.is_history() {
+        builder.hold_history();
+    }
     let keys = &part.segment.keys;
     for key in &part.segment.deletions {
         builder.delete_repository(&keys.decode(*key)?.repo);

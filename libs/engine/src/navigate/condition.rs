@@ -107,6 +107,6 @@ fn file_condition(atom: &Atom) -> Box<dyn Fn(&Defined<'_>) -> bool + '_> {
         }),
         Atom::Label(filter) => Box::new(|it| it.part.segment.findings.has(it.place.doc, filter)),
         // `SymbolQuery::of` rejects text patterns, and `compile` handles names.
-        Atom::Text { .. } | Atom::Sym { .. } => Box::new(|_| false),
+        Atom::Commit(_) | Atom::Text { .. } | Atom::Sym { .. } => Box::new(|_| false),
     }
 }

@@ -85,6 +85,9 @@ impl<'q> SymbolQuery<'q> {
         };
         let mut found: Option<Self> = None;
         let (mut repos, mut facts, mut rest) = (Vec::new(), Vec::new(), Vec::new());
+        if query.shape.history.is_some() {
+            return None;
+        }
         let (mut files, mut of_languages) = (Vec::new(), Vec::new());
         for member in members {
             let Expr::Atom(atom) = member else {
@@ -108,6 +111,7 @@ impl<'q> SymbolQuery<'q> {
                 | Atom::Text { .. }
                 | Atom::Branch(_)
                 | Atom::Owner(_)
+                | Atom::Commit(_)
                 | Atom::Size(_)
                 | Atom::Label(_) => {
                     rest.push(member);

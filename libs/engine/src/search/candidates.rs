@@ -167,6 +167,7 @@ impl CandidateSelector<'_> {
                 }
                 Ok(Found { docs: rest, exact: found.exact })
             }
+            PlanNode::Commit(_) => Ok(filtered(within, |_| false)),
             PlanNode::Text(i) => self.choose_text(*i, within),
             PlanNode::Symbol(i) => self.choose_symbol(*i, within),
             PlanNode::File(i) => self.choose_file(*i, within),

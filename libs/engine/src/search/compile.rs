@@ -6,8 +6,8 @@ use crate::{
     segment::block_filters::Windows,
 };
 use ax_query::{
-    Atom, Expr, FactFilter, Field, LabelFilter, Matcher, OwnerFilter, Pattern, QualifiedName,
-    Query, SizeRange,
+    Atom, CommitField, CommitFilter, Expr, FactFilter, Field, LabelFilter, Matcher, OwnerFilter,
+    Pattern, QualifiedName, Query, SizeRange,
     grams::{GramLimits, GramQuery, plan, plan_in_either_case},
 };
 use ax_syntax::Kind;
@@ -21,6 +21,7 @@ pub(super) struct Plan<'q> {
     pub(super) repos: Vec<RepoAtom<'q>>,
     pub(super) branches: Vec<&'q Matcher>,
     pub(super) languages: Vec<String>,
+    pub(super) commits: Vec<CommitAtom>,
     pub(super) terms: Terms,
     query: &'q Query,
     /// The source expression of each operand of a root `And`, in order, or else of the root itself.
@@ -50,6 +51,14 @@ pub(super) enum PlanNode {
     Size(SizeRange),
     Label(LabelFilter),
     Owner(OwnerFilter),
+    Commit(usize),
+}
+
+/// A filter on commits.
+pub(super) enum CommitAtom {
+    Field(CommitField, Box<PathFilter>),
+    /// The accepted commit times, in milliseconds since 1970.
+    Time(std::ops::Range<i64>),
 }
 
 /// A pattern to find in a file's text, and optionally in its path.
@@ -81,6 +90,16 @@ pub(super) enum RepoAtom<'q> {
     Fact(FactFilter),
 }
 
+impl RepoAtom<'_> {
+    /// Checks whether a repository passes the filter.
+    pub(super) fn holds(&self, name: &str, facts: &ax_model::RepositoryFacts) -> bool {
+        match self {
+            Self::Name(matcher) => matcher.is_match(name.as_bytes()),
+            Self::Fact(filter) => filter.holds(facts),
+        }
+    }
+}
+
 impl<'q> Plan<'q> {
     /// Compiles `query`, checking the deadline before each pattern.
     pub(super) fn compile(query: &'q Query, stop: &'q Stop) -> Result<Self> {
@@ -92,6 +111,7 @@ impl<'q> Plan<'q> {
             repos: Vec::new(),
             branches: Vec::new(),
             languages: Vec::new(),
+            commits: Vec::new(),
             terms: Terms::default(),
             query,
             members: Vec::new(),
@@ -160,6 +180,7 @@ impl<'q> Plan<'q> {
                 | Atom::Size(_)
                 | Atom::Owner(_)
                 | Atom::Fact(_)
+                | Atom::Commit(_)
                 | Atom::Label(_) => {
                     return None;
                 }
@@ -230,6 +251,15 @@ impl<'q> Plan<'q> {
                     node
                 }
             }
+            Atom::Commit(filter) => {
+                let atom = match filter {
+                    CommitFilter::Field(field, matcher) => {
+                        CommitAtom::Field(*field, Box::new(PathFilter::new(matcher, num)?))
+                    }
+                    CommitFilter::Time(time) => CommitAtom::Time(time.range_ms(ax_model::now_ms())),
+                };
+                PlanNode::Commit(push(&mut self.commits, atom))
+            }
             Atom::Size(range) => PlanNode::Size(*range),
             Atom::Owner(filter) => PlanNode::Owner(filter.clone()),
             Atom::Label(filter) => PlanNode::Label(filter.clone()),
@@ -247,7 +277,7 @@ impl<'q> Plan<'q> {
             finder,
             grams,
             multi_line: pattern.multi_line(),
-            in_path: field == Field::Either,
+            in_path: field == Field::Either && self.query.shape.history.is_none(),
         };
         Ok(PlanNode::Text(push(&mut self.texts, atom)))
     }
@@ -280,7 +310,7 @@ impl PlanNode {
     fn cost(&self) -> u32 {
         match self {
             Self::Repo(_) | Self::Language(_) | Self::Notebook | Self::Size(_) => 0,
-            Self::Branch(_) | Self::Label(_) => 1,
+            Self::Commit(_) | Self::Branch(_) | Self::Label(_) => 1,
             Self::Text(_) => 2,
             Self::Symbol(_) => 3,
             Self::And(_) => 4,

@@ -111,6 +111,7 @@ impl Document<'_, '_> {
             PlanNode::Language(i) => {
                 self.plan.languages[*i][self.segment.docs.language(self.doc) as usize]
             }
+            PlanNode::Commit(_) => false,
             PlanNode::Notebook => self.segment.docs.is_notebook(self.doc),
             PlanNode::Size(range) => range.holds(self.segment.docs.num_bytes(self.doc)),
             PlanNode::Owner(filter) => self.segment.has_owner(self.doc, filter),

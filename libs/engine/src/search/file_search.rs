@@ -4,7 +4,7 @@
 
 use super::{
     collect::{CollectLimits, Collected, LineRange, collect_lines, collect_text},
-    compile::{Plan, PlanNode, RepoAtom},
+    compile::{Plan, PlanNode},
     finder::FinderCache,
     snippets::show_text,
 };
@@ -68,6 +68,9 @@ struct Subject<'a> {
 impl<'q> FileSearch<'q> {
     /// Returns the name of a filter in `query` that only the index can evaluate, if there is one.
     pub fn unsupported_filter(query: &Query) -> Option<&'static str> {
+        if query.shape.history.is_some() {
+            return Some("type:commit or type:diff");
+        }
         query.atoms().into_iter().find_map(|(atom, _)| match atom {
             Atom::Sym { .. } => Some("sym:"),
             Atom::Owner(_) => Some("owner:"),
@@ -90,10 +93,7 @@ impl<'q> FileSearch<'q> {
         stop: &'q Stop,
     ) -> Result<Self> {
         let plan = Plan::compile(query, stop)?;
-        let repos = plan.repos.iter().map(|atom| match atom {
-            RepoAtom::Name(matcher) => matcher.is_match(repo.as_bytes()),
-            RepoAtom::Fact(filter) => filter.holds(&facts),
-        });
+        let repos = plan.repos.iter().map(|atom| atom.holds(repo, &facts));
         Ok(Self {
             repos: repos.collect(),
             text_caches: plan.texts.iter().map(|_| FinderCache::default()).collect(),
@@ -108,7 +108,7 @@ impl<'q> FileSearch<'q> {
     pub fn may_match(&mut self, path: &str) -> bool {
         let is_due = || self.stop.is_due();
         let poller = StopPoller::new(&is_due);
-        let verdict = by_path(&self.plan.root, &mut |node| match node {
+        let verdict = partial_verdict(&self.plan.root, &mut |node| match node {
             PlanNode::Repo(i) => Some(self.repos[*i]),
             PlanNode::File(i) => {
                 let cache = &mut self.file_caches[*i];
@@ -147,16 +147,19 @@ impl<'q> FileSearch<'q> {
 }
 
 /// Evaluates a plan in three-valued logic. `leaf` returns `None` for a condition on the content.
-fn by_path(node: &PlanNode, leaf: &mut dyn FnMut(&PlanNode) -> Option<bool>) -> Option<bool> {
+pub(super) fn partial_verdict(
+    node: &PlanNode,
+    leaf: &mut dyn FnMut(&PlanNode) -> Option<bool>,
+) -> Option<bool> {
     let (members, decisive) = match node {
         PlanNode::And(members) => (members, false),
         PlanNode::Or(members) => (members, true),
-        PlanNode::Not(inner) => return by_path(inner, leaf).map(|holds| !holds),
+        PlanNode::Not(inner) => return partial_verdict(inner, leaf).map(|holds| !holds),
         _ => return leaf(node),
     };
     let mut result = Some(!decisive);
     for member in members {
-        match by_path(member, leaf) {
+        match partial_verdict(member, leaf) {
             Some(holds) if holds == decisive => return Some(decisive),
             Some(_) => {}
             None => result = None,
@@ -200,9 +203,11 @@ impl Evaluation<'_> {
             }
             PlanNode::Notebook => !file.notebook_language.is_empty(),
             PlanNode::Size(range) => range.holds(file.num_bytes),
-            PlanNode::Symbol(_) | PlanNode::Branch(_) | PlanNode::Owner(_) | PlanNode::Label(_) => {
-                false
-            }
+            PlanNode::Commit(_)
+            | PlanNode::Symbol(_)
+            | PlanNode::Branch(_)
+            | PlanNode::Owner(_)
+            | PlanNode::Label(_) => false,
         };
         holds.then(Shown::default)
     }

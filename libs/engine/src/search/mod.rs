@@ -19,6 +19,7 @@ mod document;
 mod evaluate;
 pub(crate) mod file_search;
 pub(crate) mod finder;
+pub(crate) mod history;
 mod hit;
 mod inner_literal;
 mod interruptible_regex;

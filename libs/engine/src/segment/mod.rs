@@ -32,6 +32,8 @@ use ax_model::{
     ContentHash, Generation, OffsetRange, RepositoryInfo, SegmentEntry, SegmentId, ShardId,
     Tokenizer,
 };
+use ax_proto::changes::{DiffPart, FileChange};
+use prost::Message;
 use std::{
     path::{Path, PathBuf},
     sync::{Arc, OnceLock, atomic::AtomicU64},
@@ -155,6 +157,11 @@ impl Segment {
         Ok(known.map_or(Units::All, |blocks| Units::Some(blocks.to_vec())))
     }
 
+    /// Checks whether the segment holds commits instead of files.
+    pub fn is_history(&self) -> bool {
+        self.sections.footer().is_history
+    }
+
     /// Returns the segment ID.
     pub fn id(&self) -> SegmentId {
         SegmentId(self.sections.footer().id.clone())
@@ -224,6 +231,19 @@ impl Segment {
             blob: docs.blob(doc),
             as_of: docs.as_of(doc),
         })
+    }
+
+    /// Calls `visit` with the repository and each file that a commit changed, including dead commits.
+    pub fn for_each_changed_file(&self, mut visit: impl FnMut(&str, FileChange)) -> Result<()> {
+        let keys = 0..if self.is_history() { self.keys.num() } else { 0 };
+        for doc in keys.flat_map(|key| self.keys.docs(key).skip(1)) {
+            let part = DiffPart::decode(&self.text(doc)?[..]).map_err(|error| {
+                crate::EngineError::corrupt(section::CONTENT, error.to_string())
+            })?;
+            let repo = &self.docs.strings.repos[self.docs.repo(doc) as usize];
+            part.files.into_iter().for_each(|file| visit(repo, file));
+        }
+        Ok(())
     }
 
     /// Checks whether the segment's file is partial, so that reads may wait for the object store.

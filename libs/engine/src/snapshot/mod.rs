@@ -75,6 +75,13 @@ impl Snapshot {
         self
     }
 
+    /// Returns this snapshot of history segments with the repository records of `files`.
+    pub fn with_repositories_of(&self, files: &Self) -> Self {
+        let mut joined = self.clone();
+        joined.parts.iter_mut().for_each(|part| part.repositories = files.repositories.clone());
+        joined
+    }
+
     /// Returns the segments, oldest first.
     pub fn segments(&self) -> impl ExactSizeIterator<Item = &Arc<Segment>> {
         self.parts.iter().map(|part| &part.segment)

@@ -150,6 +150,7 @@ fn atom_holds(atom: &Atom, file: &File) -> bool {
     let text = file.text.as_deref().unwrap_or_default();
     let language = ax_syntax::detect(&file.path, text);
     match atom {
+        Atom::Commit(_) => false,
         Atom::Text { pattern, field } => {
             let in_path = || find(pattern).find_iter(&file.path).any(|found| !found.is_empty());
             let in_text = match pattern.multi_line() {

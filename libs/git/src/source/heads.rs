@@ -26,6 +26,8 @@ pub struct Chosen {
     pub taken: Vec<BranchTip>,
     /// Sorted names of the omitted branches.
     pub left_out: Vec<String>,
+    /// The commits of the branches that only the limit excludes, newest first.
+    pub over_limit: Vec<ObjectId>,
 }
 
 /// Selects branches up to the limit: the default branch first, then by most recent commit. If there
@@ -43,9 +45,10 @@ pub fn choose(
     let matches = |tip: &BranchTip| options.patterns.is_empty() || patterns.is_match(&tip.name);
     let (mut taken, not): (Vec<_>, Vec<_>) = tips.into_iter().partition(matches);
     let over = taken.split_off(taken.len().min(options.max_branches));
+    let over_limit = over.iter().map(|tip| tip.commit).collect();
     let mut left_out: Vec<String> = not.into_iter().chain(over).map(|tip| tip.name).collect();
     left_out.sort();
-    Ok(Chosen { taken, left_out })
+    Ok(Chosen { taken, left_out, over_limit })
 }
 
 /// Compiles the branch glob patterns.

@@ -71,6 +71,8 @@ pub struct Snapshot {
     pub default_branch: String,
     /// Branches that are not indexed.
     pub left_out: Vec<String>,
+    /// See [`Chosen::over_limit`].
+    pub over_limit: Vec<gix::ObjectId>,
     /// Time of the newest commit on each branch of `target`, in milliseconds since 1970.
     pub committed_at_ms: Vec<i64>,
     /// Totals for a plain directory, without the contents of deferred files. For git, the totals
@@ -255,7 +257,7 @@ impl GitSource {
             None => git_config_facts::from_git_config(&self.repo.config_path()),
         };
         let mut refs = self.repo.refs()?;
-        let Chosen { taken, left_out } = self.select(&mut refs, options)?;
+        let Chosen { taken, left_out, over_limit } = self.select(&mut refs, options)?;
         let now_ms = ax_model::now_ms();
         let mut branches = Vec::with_capacity(taken.len());
         let mut committed_at_ms = Vec::with_capacity(taken.len());
@@ -293,6 +295,7 @@ impl GitSource {
             },
             default_branch: refs.default_branch,
             left_out,
+            over_limit,
             committed_at_ms,
             totals: None,
             lack: joined.lack(),

@@ -16,6 +16,10 @@ const KEPT_BYTES: usize = 4000;
 /// - An overlong path is truncated, and ends with `…` and a hash of the whole path.
 pub fn key_path(raw: &BStr) -> String {
     let text = match std::str::from_utf8(raw) {
+        // Only a malformed tree has such a path, which must not be mistaken for a commit.
+        _ if raw.starts_with(ax_model::HISTORY_PREFIX.as_bytes()) => {
+            format!("\u{fffd}2f{}", escape(&raw[1..]))
+        }
         Ok(text) if !text.contains(char::REPLACEMENT_CHARACTER) => text.to_owned(),
         _ => escape(raw),
     };

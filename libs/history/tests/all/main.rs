@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod blame;
+mod branch_moves;
 mod diff;
 mod log;
 mod support;

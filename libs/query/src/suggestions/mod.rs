@@ -93,7 +93,8 @@ impl Interpretation {
 ///
 /// Fails if the text is neither a valid query nor code.
 pub fn interpret(text: &str, limits: &Limits) -> Result<Interpretation, QueryError> {
-    if let Some(found) = as_place(text, limits) {
+    if let Some(found) = as_place(text, limits).filter(|_| !crate::history::mentions_history(text))
+    {
         return found;
     }
     match parse(text, limits) {

@@ -133,7 +133,6 @@ mod tests {
             ("type:java Order", "lang:java Order"),
             ("type:cxx Order", "lang:c++ Order"),
             ("type:path cart", "file:cart"),
-            ("type:diff cart", "cart"),
             ("sort:updated tokio", "sort:recency tokio"),
             ("repo:has.file(Dockerfile)", "file:Dockerfile select:repo"),
             ("repohasfile:go.mod", "file:go.mod select:repo"),

@@ -386,7 +386,7 @@ fn is_case_sensitive(atom: &Atom) -> bool {
         Atom::Repo(matcher) | Atom::File(matcher) | Atom::Branch(matcher) => {
             matcher.case_sensitive()
         }
-        Atom::Lang(_) | Atom::Size(_) | Atom::Fact(_) | Atom::Label(_) => false,
+        Atom::Commit(_) | Atom::Lang(_) | Atom::Size(_) | Atom::Fact(_) | Atom::Label(_) => false,
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod fact_filters;
 mod grams;
+mod history;
 mod names;
 mod other_engines;
 mod owners;

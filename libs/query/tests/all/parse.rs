@@ -194,8 +194,8 @@ fn types_say_where_bare_words_look() {
     }));
     fails("type:fiel x", "AX-Q005", "fiel", "did you mean type:file ?");
     fails("type:path x", "AX-Q005", "path", "file:NAME");
-    fails("type:diff x", "AX-Q005", "diff", "commits");
-    fails("type:x y", "AX-Q005", "x", "file, repo, match or symbol");
+
+    fails("type:x y", "AX-Q005", "x", "file, repo, match, symbol, commit or diff");
     fails("select:owner y", "AX-Q005", "owner", "repo, file, symbol, lang or content");
     fails("select:symbol. y", "AX-Q005", "", "kind");
     fails("select:\"symbol.éé\" y", "AX-Q005", "\"symbol.éé\"", "kind");

@@ -24,11 +24,12 @@ pub fn file_body(mut file: pb::FileMatch) -> FileBody {
         branch: file.branches.first().cloned().unwrap_or_default(),
         branches: file.branches,
         commit: file.commit,
+        history: file.history.map(|found| (*found).into()),
         path: file.path,
         language: file.language,
         blob: file.blob,
         score: file.score,
-        lines: file.lines.into_iter().map(line_body).collect(),
+        lines: file.lines.into_iter().map(LineBody::from).collect(),
         num_matched_lines: file.num_matched_lines,
         definition_line: Some(file.definition_line).filter(|line| *line > 0),
         num_bytes: file.num_bytes,
@@ -38,10 +39,6 @@ pub fn file_body(mut file: pb::FileMatch) -> FileBody {
         other_versions: Vec::new(),
         copies: Vec::new(),
     }
-}
-
-fn line_body(line: pb::Line) -> LineBody {
-    LineBody { number: line.number, text: line.text, ranges: pairs(line.ranges), cut: line.cut }
 }
 
 fn pairs(spans: Vec<pb::Span>) -> Vec<(u32, u32)> {

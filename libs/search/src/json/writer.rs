@@ -346,6 +346,7 @@ mod tests {
                 let (score, num_matched_lines, num_bytes, committed_at_ms) = numbers;
                 // Without `..`, so that whoever adds a field comes here.
                 FileMatch {
+                    history: None,
                     repo,
                     path,
                     branches,

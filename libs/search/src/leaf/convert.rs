@@ -20,6 +20,12 @@ pub(super) fn reply(mut outcome: SearchOutcome, shard: ShardId, is_packed: bool)
     ShardReply::new(files, summary(&outcome, shard))
 }
 
+/// Builds the reply for a history search.
+pub(super) fn history_reply(mut outcome: ax_engine::HistoryOutcome, shard: ShardId) -> ShardReply {
+    outcome.commits.iter_mut().for_each(|commit| commit.shard = shard.0);
+    ShardReply::new(outcome.commits, summary(&outcome.totals, shard))
+}
+
 fn summary(outcome: &SearchOutcome, shard: ShardId) -> pb::LeafSummary {
     pb::LeafSummary {
         answer: None,
@@ -53,6 +59,7 @@ fn file_match(hit: FileHit, shard: u32) -> pb::FileMatch {
         labels: hit.labels,
         shard,
         commit: String::new(),
+        history: None,
         committed_at_ms: hit.committed_at_ms,
         signals: hit.signals.into_iter().map(explain::signal).collect(),
     }

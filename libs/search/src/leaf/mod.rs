@@ -150,8 +150,16 @@ impl Leaf {
             let scope = request.scope.clone().map(FileScope::decode).transpose();
             let scope =
                 scope.map_err(|_| CodedError::new(Code::BadRequest, "invalid file scope"))?;
+            let history =
+                query.shape.history.map(|_| (view.history(), self.masks.clone(), readable.clone()));
             let work = move |snapshot: &Snapshot, stop: &Stop| {
                 let _permit = permit;
+                if let Some((commits, masks, readable)) = history {
+                    let (outcome, _) = masks.within(&commits, &readable, |it| {
+                        it.search_history(&query, &options, stop)
+                    })?;
+                    return Ok(convert::history_reply(outcome, shard));
+                }
                 let restricted = scope.map(|scope| snapshot.within(&scope));
                 restricted
                     .as_ref()

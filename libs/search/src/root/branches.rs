@@ -116,26 +116,7 @@ impl Known {
 
 /// Checks whether a query can match files in a repository, based only on its `repo:` filters.
 pub(crate) fn may_search(expr: &Expr, name: &str) -> bool {
-    holds(expr, name) != Some(false)
-}
-
-/// Evaluates `expr` for all files of a repository. Returns `None` if the name alone does not
-/// determine the result.
-fn holds(expr: &Expr, name: &str) -> Option<bool> {
-    let each = |members: &[Expr], decides: bool| {
-        let found: Vec<_> = members.iter().map(|member| holds(member, name)).collect();
-        if found.contains(&Some(decides)) {
-            return Some(decides);
-        }
-        (!found.contains(&None)).then_some(!decides)
-    };
-    match expr {
-        Expr::And(members) => each(members, false),
-        Expr::Or(members) => each(members, true),
-        Expr::Not(inner) => holds(inner, name).map(|holds| !holds),
-        Expr::Atom(Atom::Repo(matcher)) => Some(matcher.is_match(name.as_bytes())),
-        Expr::Atom(_) => None,
-    }
+    expr.may_match_repository(name)
 }
 
 #[cfg(test)]

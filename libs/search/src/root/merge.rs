@@ -18,6 +18,7 @@ pub(super) fn best_first(a: &FileMatch, b: &FileMatch) -> Ordering {
         .total_cmp(&a.score)
         .then_with(|| a.repo.cmp(&b.repo))
         .then_with(|| a.path.cmp(&b.path))
+        .then_with(|| a.commit.cmp(&b.commit))
         .then_with(|| a.branches.cmp(&b.branches))
 }
 
@@ -70,6 +71,14 @@ fn cut_lines(files: &mut Vec<FileMatch>, max_lines: usize) -> bool {
     let mut left = max_lines;
     for i in 0..files.len() {
         let file = &mut files[i];
+        if let Some(commit) = &mut file.history {
+            let had_room = left > 0;
+            if super::history_search::keep_lines(commit, &mut left) {
+                continue;
+            }
+            files.truncate(i + usize::from(had_room));
+            return true;
+        }
         let packed = file.packed_lines.iter().flat_map(unpack_lines).map(|it| it.ranges.len());
         let num_ranges = packed.chain(file.lines.iter().map(|it| it.ranges.len()));
         if let Some(rest) = left.checked_sub(num_ranges.filter(|num| *num > 0).count()) {

@@ -5,10 +5,12 @@ pub(crate) mod branches;
 mod goto_location;
 mod hedged_call;
 mod history;
+mod history_search;
 mod imports;
 mod limits;
 mod listing;
 mod merge;
+mod monitor_preview;
 mod navigate;
 mod owners;
 mod paging;
@@ -233,6 +235,7 @@ impl Root {
             permission_check::check_groups(&self.visibility.readable, &summary)?;
         }
         self.add_stale_sources(&mut summary, Some(&resolved.query));
+        self.add_history_gaps(&mut summary, &resolved.query);
         resolved.restore_set_names(&mut summary);
         let elapsed = resolved.started.elapsed().as_micros();
         summary.elapsed_us = u64::try_from(elapsed).unwrap_or(u64::MAX);

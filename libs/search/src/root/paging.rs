@@ -60,7 +60,9 @@ impl Root {
         while summary.more && options.limit < most && needs_more(options.limit, &files) {
             options.limit = options.limit.saturating_mul(TIMES).min(most);
             let next = self.search_auxiliary(&query, options).await?;
-            let key = |file: &FileMatch| (file.repo.clone(), file.path.clone(), file.blob.clone());
+            let key = |file: &FileMatch| {
+                [&file.repo, &file.path, &file.blob, &file.commit].map(String::clone)
+            };
             let known: HashSet<_> = files.iter().map(key).collect();
             files.extend(next.files.into_iter().filter(|file| !known.contains(&key(file))));
             summary = Summary { advice: summary.advice, ..next.summary.unwrap_or_default() };

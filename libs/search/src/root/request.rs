@@ -77,11 +77,16 @@ impl ResolvedSearch {
         now: Instant,
     ) -> Result<Self, CodedError> {
         let wanted = shaped(request.options.unwrap_or_default(), &query.shape, &limits.requests)?;
-        let options = resolve_options(wanted, &limits.requests)?;
+        let mut options = resolve_options(wanted, &limits.requests)?;
+        // A date such as `2 hours ago` selects other commits each time.
+        options.no_cache |= query
+            .atoms()
+            .iter()
+            .any(|(atom, _)| matches!(atom, Atom::Commit(ax_query::CommitFilter::Time(_))));
         let deadline = now + Duration::from_millis(options.timeout_ms.into());
         Ok(Self {
             options,
-            sort: query.shape.sort,
+            sort: if query.shape.history.is_some() { Sort::Recency } else { query.shape.sort },
             asks_names: query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Sym { .. })),
             plugins: SearchPlugins::default(),
             owners: if query.owners().is_empty() { None } else { Some(SharedLookup::default()) },

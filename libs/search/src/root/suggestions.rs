@@ -44,6 +44,10 @@ impl Root {
                 query: String::new(),
             },
         ));
+        if resolved.query.shape.history.is_some() {
+            advice.extend(self.about_history(&resolved.query, is_empty));
+            return Summary { advice, ..summary };
+        }
         if is_empty {
             advice.extend(resolved.plugins.about_labels());
             variants.extend(relaxed(&resolved.typed, resolved.written_query()));

@@ -82,6 +82,13 @@ impl Root {
         let (began, limits) = (Instant::now(), self.limits());
         let times_ms = options.times_ms(ax_model::now_ms())?;
         let mut query = query_parsing::parse(text, self.deadline()).await?;
+        if query.shape.history.is_some() {
+            return Err(CodedError::new(
+                Code::BadRequest,
+                "a trend counts matches in files, not in commits",
+            )
+            .hint("remove type:diff or type:commit"));
+        }
         let wanted = query.shape.timeout.map_or(options.timeout, |time| time.value);
         let (default, max) = (to_ms(limits.default_timeout), to_ms(limits.max_timeout));
         let deadline =

@@ -1,5 +1,6 @@
 //! Opens shards for searching on this node, each at its newest known manifest version.
 
+mod bridge;
 mod error;
 mod freshness;
 mod local_manifests;
@@ -214,6 +215,7 @@ impl Shards {
         slot: &Slot,
         has_all_changes: &mut bool,
     ) -> Result<Arc<ShardView>, ShardError> {
+        let mut merged = None; // holds the downloaded segments open until a view has them
         for round in 1.. {
             let (head, is_replaced) = self.checked_head(slot).await?;
             let current = slot.view.load_full().filter(|_| !is_replaced);
@@ -224,6 +226,12 @@ impl Shards {
             }
             if let Some(view) = current.as_ref().filter(|view| view.is_at_least(head.as_deref())) {
                 return Ok(view.clone());
+            }
+            if merged.is_none()
+                && let Some(outputs) = bridge::large_merges(current.as_deref(), head.as_deref())
+            {
+                merged = Some(self.download_merged(slot, &outputs).await?);
+                continue;
             }
             match self.open(slot, head, current.as_deref()).await {
                 Ok(view) => {

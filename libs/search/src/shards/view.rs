@@ -22,8 +22,11 @@ pub struct ShardView {
     opening: u64,
     head: Option<Arc<Link>>,
     snapshot: Arc<Snapshot>,
+    history: Arc<Snapshot>,
     segments: Vec<Arc<OpenSegment>>,
     is_unconfirmed: bool,
+    /// Whether the view still has the inputs of a merge in place of its output. See `bridge.rs`.
+    is_bridge: bool,
     freshness: Arc<Freshness>,
 }
 
@@ -42,9 +45,10 @@ pub struct ViewId {
 }
 
 /// The parts of a view that a later one can reuse.
+#[derive(Default)]
 pub(super) struct ReusableParts {
     snapshot: Arc<Snapshot>,
-    segments: Vec<Arc<OpenSegment>>,
+    history: Arc<Snapshot>,
 }
 
 impl ShardView {
@@ -57,10 +61,11 @@ impl ShardView {
         opened: Vec<Arc<OpenSegment>>,
         previous: Option<ReusableParts>,
     ) -> Result<Self, EngineError> {
-        let snapshot = match previous.filter(|reusable| starts_with(&opened, &reusable.segments)) {
-            Some(reusable) => extend(reusable.snapshot, &opened[reusable.segments.len()..])?,
-            None => Arc::new(Snapshot::new(segments(&opened))?),
-        };
+        let previous = previous.unwrap_or_default();
+        let (commits, files) =
+            opened.iter().map(|open| open.segment().clone()).partition(|it| it.is_history());
+        let (history, snapshot) =
+            (updated(previous.history, commits)?, updated(previous.snapshot, files)?);
         static OPENINGS: AtomicU64 = AtomicU64::new(0);
         let opening = OPENINGS.fetch_add(1, Ordering::Relaxed);
         let (is_unconfirmed, freshness) = (false, Arc::default());
@@ -71,6 +76,8 @@ impl ShardView {
             head,
             snapshot,
             segments: opened,
+            history,
+            is_bridge: false,
             is_unconfirmed,
             freshness,
         })
@@ -84,6 +91,11 @@ impl ShardView {
     /// Marks the view as loaded from a local manifest that the store has not confirmed.
     pub(super) fn unconfirmed(self) -> Self {
         Self { is_unconfirmed: true, ..self }
+    }
+
+    /// Marks the view as one whose segments differ from its manifest's, with the same documents.
+    pub(super) fn bridge(self) -> Self {
+        Self { is_bridge: true, ..self }
     }
 
     /// Returns true if the store has not confirmed that this version is the newest.
@@ -102,9 +114,14 @@ impl ShardView {
         self.shard
     }
 
-    /// Returns the snapshot of the view's documents.
+    /// Returns the snapshot of the view's files.
     pub fn snapshot(&self) -> &Arc<Snapshot> {
         &self.snapshot
+    }
+
+    /// Returns the snapshot of the view's commits.
+    pub(crate) fn history(&self) -> Snapshot {
+        self.history.with_repositories_of(&self.snapshot)
     }
 
     /// Returns the manifest, or `None` if the shard has never been written.
@@ -188,12 +205,22 @@ impl ShardView {
 
     /// Returns the number and total text size of the files that await symbol extraction.
     pub fn unparsed(&self) -> (u64, u64) {
-        self.head().map_or((0, 0), |link| link.manifest.unparsed())
+        ax_model::SegmentEntry::total_unparsed(self.entries())
+    }
+
+    /// Returns the manifest entries of the view's segments.
+    fn entries(&self) -> impl Iterator<Item = &ax_model::SegmentEntry> {
+        let listed = self
+            .head()
+            .filter(|_| !self.is_bridge)
+            .into_iter()
+            .flat_map(|link| &link.manifest.segments);
+        listed.chain(self.segments.iter().take_while(|_| self.is_bridge).map(|open| open.entry()))
     }
 
     /// Returns the distinct stamps of the analysers that have processed the view's segments.
     pub(crate) fn analysed(&self) -> Vec<u64> {
-        let segments = self.head().into_iter().flat_map(|link| &link.manifest.segments);
+        let segments = self.entries().filter(|entry| !entry.is_history);
         let mut stamps: Vec<u64> =
             segments.filter(|it| it.num_docs > 0).map(|it| it.analysed).collect();
         stamps.sort_unstable();
@@ -208,7 +235,7 @@ impl ShardView {
     /// Checks whether the view can stay in use, given the store's newest manifest.
     pub(super) fn is_at_least(&self, head: Option<&Link>) -> bool {
         let is_same = head.is_some_and(|head| self.version() == head.manifest.version);
-        if is_same && self.segments.iter().any(|open| open.needs_reopening()) {
+        if is_same && (self.is_bridge || self.segments.iter().any(|open| open.needs_reopening())) {
             return false;
         }
         !self.is_unconfirmed && head.is_none_or(|head| self.version() >= head.manifest.version)
@@ -225,7 +252,7 @@ impl ShardView {
     }
 
     pub(super) fn reusable(&self) -> ReusableParts {
-        ReusableParts { snapshot: self.snapshot.clone(), segments: self.segments.clone() }
+        ReusableParts { snapshot: self.snapshot.clone(), history: self.history.clone() }
     }
 
     /// Updates metrics when this view becomes the current one.
@@ -255,20 +282,20 @@ pub(crate) fn since(at_ms: i64) -> Duration {
     Duration::from_millis(u64::try_from(now_ms().saturating_sub(at_ms)).unwrap_or_default())
 }
 
-/// Adds newer segments to a snapshot. Its live documents are reused, so that adding a small segment is cheap.
-fn extend(
-    snapshot: Arc<Snapshot>,
-    newer: &[Arc<OpenSegment>],
+/// Returns the snapshot of `segments`. If they only extend `previous`, its live documents are reused,
+/// so that adding a small segment is cheap.
+fn updated(
+    previous: Arc<Snapshot>,
+    mut segments: Vec<Arc<Segment>>,
 ) -> Result<Arc<Snapshot>, EngineError> {
-    newer.iter().try_fold(snapshot, |snapshot, open| {
-        Ok(Arc::new(snapshot.with_newer(open.segment().clone())?))
-    })
-}
-
-fn segments(opened: &[Arc<OpenSegment>]) -> Vec<Arc<Segment>> {
-    opened.iter().map(|open| open.segment().clone()).collect()
-}
-
-fn starts_with(all: &[Arc<OpenSegment>], first: &[Arc<OpenSegment>]) -> bool {
-    all.len() >= first.len() && all.iter().zip(first).all(|(a, b)| Arc::ptr_eq(a, b))
+    let num = previous.segments().len();
+    if num == 0
+        || segments.len() < num
+        || !previous.segments().zip(&segments).all(|(a, b)| Arc::ptr_eq(a, b))
+    {
+        return Ok(Arc::new(Snapshot::new(segments)?));
+    }
+    segments
+        .drain(num..)
+        .try_fold(previous, |snapshot, newer| Ok(Arc::new(snapshot.with_newer(newer)?)))
 }

@@ -45,7 +45,7 @@ impl Kind {
     /// Returns the highest format version that this node supports.
     fn newest(self) -> u32 {
         match self {
-            Self::Manifest => 2,
+            Self::Manifest => 3,
             Self::Quarantined | Self::Record | Self::Archive | Self::Snapshot => 1,
             Self::ScipUpload | Self::ScipPart => 1,
         }

@@ -78,6 +78,7 @@ fn segment_from_wire(wire: wire::SegmentEntry) -> Result<SegmentEntry, Malformed
         analysed: wire.analysed,
         is_provisional: wire.is_provisional,
         rules: wire.rules,
+        is_history: wire.is_history,
     })
 }
 

@@ -109,7 +109,7 @@ fn the_version_is_the_oldest_that_says_all() {
 
 #[test]
 fn what_is_newer_is_refused_by_its_version() {
-    for (kind, known) in [(Kind::Manifest, 2), (Kind::Quarantined, 1)] {
+    for (kind, known) in [(Kind::Manifest, 3), (Kind::Quarantined, 1)] {
         for found in [0, known + 1, u32::MAX] {
             let error = Frame(kind).unwrap(&Frame(kind).wrap(found, b""));
             assert_eq!(error, Err(Malformed::Version { found, known }));

@@ -16,6 +16,9 @@ pub fn encode(manifest: &Manifest) -> Bytes {
 /// Returns the lowest format version that can represent the manifest, so that older nodes can read
 /// it as long as no segment is compressed.
 fn version(manifest: &Manifest) -> u32 {
+    if manifest.all_segments().any(|entry| entry.is_history) {
+        return 3; // an older reader would show the commits as files
+    }
     let is_raw = |entry: &SegmentEntry| entry.stored == Stored::Raw;
     if manifest.all_segments().all(is_raw) { 1 } else { 2 }
 }
@@ -76,6 +79,7 @@ fn segment_to_wire(entry: &SegmentEntry) -> wire::SegmentEntry {
         analysed: entry.analysed,
         is_provisional: entry.is_provisional,
         rules: entry.rules,
+        is_history: entry.is_history,
         range_from: entry.range.from.0,
         range_to: entry.range.to.0,
         codec: codec.into(),

@@ -48,6 +48,16 @@ pub struct StoredRecord {
 }
 
 impl Store {
+    /// Deletes a version of a record without leaving a tombstone. Use this only for records that have a single version.
+    pub async fn delete_record_version(
+        &self,
+        kind: &str,
+        id: RecordId,
+        number: u64,
+    ) -> Result<(), StoreError> {
+        self.objects.delete(&layout::record_version(kind, id, number)).await
+    }
+
     /// Creates version `number` of a record. A `value` of `None` deletes the record. Returns false
     /// if the version exists with different content. After an error, the version may exist or
     /// appear later.

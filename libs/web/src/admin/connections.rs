@@ -280,6 +280,7 @@ fn new_connection(values: &Params) -> Result<NewConnection, CodedError> {
         urls: form::lines(values, "urls"),
         include_paths: form::lines(values, "include_paths"),
         exclude_paths: form::lines(values, "exclude_paths"),
+        history: values.text("history").trim().to_owned(),
         exclude: Some(Exclusions { forks, archived, ..Exclusions::default() }),
         ..ConnectionSettings::default()
     };

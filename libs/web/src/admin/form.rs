@@ -175,14 +175,17 @@ impl Fields<'_> {
         labelled(name, label, help, &control)
     }
 
-    /// Renders the fields `include_paths` and `exclude_paths`, which select a repository's files.
+    /// Renders the fields that select a repository's files and commits.
     pub(super) fn path_globs(&self) -> Markup {
         let include = "One glob per line in .gitignore syntax, such as /src. By default, all files \
                        are indexed.";
+        let history = "A number, or all. This enables type:commit and type:diff, and makes \
+                       secrets that were removed searchable.";
         let exclude = "One glob per line in .gitignore syntax, such as *.min.js.";
         html! {
             (self.list("include_paths", "Files to include (optional)", include))
             (self.list("exclude_paths", "Files to exclude (optional)", exclude))
+            (self.text("history", "Commits to index (optional)", history))
         }
     }
 

@@ -7,9 +7,11 @@
 mod connections;
 mod form;
 mod grants;
+mod monitors;
 mod people;
 mod repositories;
 mod repository;
+pub(crate) mod saved;
 mod sets;
 mod snapshots;
 mod status;
@@ -36,6 +38,8 @@ pub(super) fn routes() -> Router<HttpState> {
         .merge(snapshots::routes())
         .merge(grants::routes())
         .merge(people::routes())
+        .merge(monitors::routes())
+        .merge(saved::routes())
 }
 
 /// Checks whether the caller may open the first administration page.
@@ -53,6 +57,8 @@ enum Section {
     Snapshots,
     Grants,
     People,
+    Monitors,
+    Saved,
 }
 
 impl Section {
@@ -65,6 +71,8 @@ impl Section {
         Self::Grants,
         Self::People,
     ];
+    /// The sections in which every user manages their own records.
+    const PERSONAL: [Self; 2] = [Self::Monitors, Self::Saved];
 
     /// Returns the path of the section's first page, and its label.
     fn link(self) -> (&'static str, &'static str) {
@@ -76,6 +84,8 @@ impl Section {
             Self::Snapshots => ("/admin/snapshots", "Snapshots"),
             Self::Grants => ("/admin/grants", "Grants"),
             Self::People => ("/admin/people", "People"),
+            Self::Monitors => ("/monitors", "Monitors"),
+            Self::Saved => ("/saved", "Saved searches"),
         }
     }
 
@@ -83,6 +93,7 @@ impl Section {
     /// everything except grants and users.
     fn check(self, call: &CallerContext) -> Result<(), CodedError> {
         match self {
+            Self::Monitors | Self::Saved => call.caller.require(Scope::Search),
             Self::Grants | Self::People => call.caller.require(Scope::Admin),
             _ if call.gate.is_required() => call.caller.require(Scope::Operator),
             _ => Ok(()),
@@ -109,15 +120,21 @@ impl Section {
     }
 
     fn navigation(self, call: &CallerContext) -> Markup {
-        let permitted = Self::ALL.into_iter().filter(|section| section.check(call).is_ok());
+        let is_personal = Self::PERSONAL.contains(&self);
+        let (sections, title) = if is_personal {
+            (&Self::PERSONAL[..], "Your searches")
+        } else {
+            (&Self::ALL[..], "Administration")
+        };
+        let permitted = sections.iter().copied().filter(|section| section.check(call).is_ok());
         html! {
-            nav class="tabs" aria-label="Administration" {
+            nav class="tabs" aria-label=(title) {
                 @for section in permitted {
                     @let (path, label) = section.link();
                     @let current = (section == self).then_some("page");
                     a href=(path) aria-current=[current] { (label) }
                 }
-                a href="/plugins" { "Plugins" }
+                @if !is_personal { a href="/plugins" { "Plugins" } }
             }
         }
     }

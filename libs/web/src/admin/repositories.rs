@@ -148,6 +148,7 @@ async fn add(call: CallerContext, values: Params) -> Result<Response, CodedError
         branches: form::lines(&values, "branches"),
         include_paths: globs("include_paths"),
         exclude_paths: globs("exclude_paths"),
+        history: values.text("history").trim().to_owned(),
         use_ignore_files: values.switch("no_ignore")?.then_some(false),
         ..RegisterBody::default()
     };

@@ -195,6 +195,7 @@ fn details(repo: &KnownRepository) -> Markup {
                 (property("Other branches", &first_names(&repo.branches_left_out)))
                 (property("Include globs", &repo.include_paths.join(", ")))
                 (property("Exclude globs", &repo.exclude_paths.join(", ")))
+            @if let Some(history) = &repo.history { (property("History index", &history.to_string())) }
                 (property("Files", &number(repo.num_files)))
                 (property("Skipped files", &number(repo.num_skipped)))
                 (property("Indexed text", &format_bytes(repo.num_bytes)))

@@ -6,6 +6,7 @@ pub(crate) mod commit;
 pub(crate) mod compare;
 mod diff;
 pub(crate) mod log;
+pub(crate) mod search;
 pub(crate) mod trend;
 
 use crate::html::{Name, address};

@@ -46,7 +46,7 @@ impl KnownSegments {
     /// segments before those of a rebuild. Blocks while it opens new ones.
     pub fn of(&mut self, manifest: &Manifest) -> Vec<Arc<KnownSegment>> {
         let mut before = std::mem::take(&mut self.opened);
-        for entry in manifest.all_segments() {
+        for entry in manifest.all_segments().filter(|entry| !entry.is_history) {
             // A deleted file uses disk space for as long as it is mapped.
             let opened = before.remove(&entry.id).filter(|opened| opened.path.exists());
             let opened = opened.or_else(|| {
@@ -115,6 +115,7 @@ mod tests {
             tokenizer: ax_model::Tokenizer::Code,
             is_urgent: true,
             is_importing: false,
+            has_history: false,
             shard: of.shard,
             generation: of.generation,
             epoch: Epoch(1),

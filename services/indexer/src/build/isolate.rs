@@ -68,7 +68,7 @@ pub(crate) fn build<T>(
 pub(crate) fn subject(op: &Op) -> String {
     match op {
         Op::Put { key, .. } | Op::Delete(key) => key.to_string(),
-        Op::DeleteRepository(repo) => repo.to_string(),
+        Op::DeleteHistory(repo) | Op::DeleteRepository(repo) => repo.to_string(),
         Op::Repository(info) => info.name.to_string(),
     }
 }

@@ -47,6 +47,8 @@ pub(crate) struct BuildPlan {
     pub is_urgent: bool,
     /// Whether to index imported files provisionally. Pushed files are always indexed in full.
     pub is_importing: bool,
+    /// Whether the shard already has history segments.
+    pub has_history: bool,
 }
 
 /// The segments that were built, and the changes that failed.
@@ -73,7 +75,8 @@ pub(crate) async fn build(
     max_text_bytes: u64,
 ) -> Result<Built, IndexerError> {
     let mut built = Built::default();
-    for part in split(ops, max_text_bytes) {
+    let (commits, files) = separate_history(ops, plan.has_history);
+    for part in [files, commits].into_iter().flat_map(|ops| split(ops, max_text_bytes)) {
         let fetched = fetch_stored(store, &part).await?;
         for planned in &part {
             if let (Op::Put { key, .. }, Some(poison)) = (&planned.op, lost_text(planned, &fetched))
@@ -90,6 +93,30 @@ pub(crate) async fn build(
         built.poison.extend(poison);
     }
     Ok(built)
+}
+
+/// Returns the ops for history segments, and the ops for the other segments. The deletion of a
+/// repository applies to both.
+fn separate_history(ops: Vec<Planned>, has_history: bool) -> (Vec<Planned>, Vec<Planned>) {
+    let (mut commits, mut files) = (Vec::new(), Vec::new());
+    for planned in ops {
+        if let Op::DeleteRepository(repo) = &planned.op {
+            commits.push(Planned { op: Op::DeleteHistory(repo.clone()), ..planned.clone() });
+        }
+        if is_history(&planned.op) { commits.push(planned) } else { files.push(planned) }
+    }
+    if !has_history && !commits.iter().any(|planned| matches!(planned.op, Op::Put { .. })) {
+        commits.clear(); // there is nothing to delete
+    }
+    (commits, files)
+}
+
+fn is_history(op: &Op) -> bool {
+    match op {
+        Op::Put { key, .. } | Op::Delete(key) => key.is_history(),
+        Op::DeleteHistory(_) => true,
+        Op::DeleteRepository(_) | Op::Repository(_) => false,
+    }
 }
 
 /// Splits `ops` into runs of at most `max_text_bytes`, with at least one op in each.
@@ -177,17 +204,28 @@ fn write(
     builder.tokenize_by(plan.tokenizer);
     builder.reuse(plan.known.clone());
     builder.parse_within(plan.symbols_within);
-    if let Some((analysers, within)) = plan.analysers.clone() {
+    let has_commits = ops.iter().any(|planned| is_history(&planned.op));
+    if has_commits {
+        builder.hold_history();
+    } else if let Some((analysers, within)) = plan.analysers.clone() {
         builder.analyse_by(analysers, Some(within));
     }
     if !plan.is_urgent {
         builder.give_way();
     }
     for planned in ops {
-        apply(&mut builder, &planned.op, plan.is_importing && planned.is_import, fetched)?;
+        apply(
+            &mut builder,
+            &planned.op,
+            plan.is_importing && planned.is_import && !has_commits,
+            fetched,
+        )?;
     }
     let mut built = builder.finish(plan.range, &path)?;
-    if ops.iter().any(|planned| matches!(planned.op, Op::DeleteRepository(_))) {
+    if ops
+        .iter()
+        .any(|planned| matches!(planned.op, Op::DeleteRepository(_) | Op::DeleteHistory(_)))
+    {
         built.entry.removed_to = plan.range.to;
     }
     Ok(built)
@@ -209,7 +247,7 @@ fn apply(
             }
         }
         Op::Delete(key) => builder.delete(key)?,
-        Op::DeleteRepository(repo) => builder.delete_repository(repo),
+        Op::DeleteHistory(repo) | Op::DeleteRepository(repo) => builder.delete_repository(repo),
         Op::Repository(info) => builder.repository(info),
     }
     Ok(())

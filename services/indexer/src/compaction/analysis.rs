@@ -32,7 +32,11 @@ impl AnalyserWatch {
     pub fn is_outdated(&self) -> impl Fn(&SegmentEntry) -> bool + use<> {
         let is_quiet = self.quiet_at.is_none() && !self.installed.has_changed().unwrap_or(false);
         let stamp = self.now().filter(|it| is_quiet && it.are_ready()).map(|it| it.stamp);
-        move |entry| entry.num_docs > 0 && stamp.is_some_and(|stamp| stamp != entry.analysed)
+        move |entry| {
+            entry.num_docs > 0
+                && !entry.is_history
+                && stamp.is_some_and(|stamp| stamp != entry.analysed)
+        }
     }
 
     /// Waits until the analysers have changed and the debounce period has passed. Cancel-safe.

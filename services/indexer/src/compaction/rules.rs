@@ -11,7 +11,7 @@ use ax_model::{Manifest, SegmentEntry};
 
 /// Checks whether a segment may have definitions from older rules.
 pub(crate) fn has_older_rules(entry: &SegmentEntry) -> bool {
-    entry.num_docs > 0 && entry.rules < RULES_VERSION
+    !entry.is_history && entry.num_docs > 0 && entry.rules < RULES_VERSION
 }
 
 /// Returns the size of the text in the served segments that may have definitions from older rules.

@@ -34,6 +34,8 @@ pub enum Op {
     Delete(DocKey),
     /// Deletes a repository.
     DeleteRepository(RepoName),
+    /// Deletes all commits of a repository.
+    DeleteHistory(RepoName),
     /// Sets a repository's metadata.
     Repository(RepositoryInfo),
 }
@@ -164,7 +166,7 @@ fn change_for_shard(shard: ShardId, sharding: Sharding, mut change: Change) -> O
 /// repository metadata go to every shard.
 fn belongs(shard: ShardId, router: Router, change: &Change) -> bool {
     let any_shard = match &change.body {
-        ChangeBody::DeleteRepository => true,
+        ChangeBody::DeleteRepository | ChangeBody::DeleteHistory => true,
         ChangeBody::Repository(info) => info.is_copy,
         ChangeBody::Put(_) | ChangeBody::Delete => false,
     };
@@ -189,6 +191,7 @@ impl LastOfKey {
             ChangeBody::Put(versions) => Op::Put { key: key.clone(), versions, committed_at_ms },
             ChangeBody::Delete => Op::Delete(key.clone()),
             ChangeBody::DeleteRepository => Op::DeleteRepository(key.repo.clone()),
+            ChangeBody::DeleteHistory => Op::DeleteHistory(key.repo.clone()),
             ChangeBody::Repository(info) => Op::Repository(info),
         };
         // A repository deletion is never replaced, although later metadata for the repository has

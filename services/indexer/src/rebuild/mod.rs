@@ -159,7 +159,7 @@ pub fn add(
         rebuild.committed_at_ms = rebuild.committed_at_ms.max(folded.committed_at_ms);
         rebuild.complete_at_ms = rebuild.complete_at_ms.max(appended_at_ms);
         rebuild.leader_epoch = opened.leader_epoch;
-        rebuild.segments.extend(built);
+        append(&mut rebuild.segments, built);
         return;
     }
     let known_ms = if next.log_id.is_empty() { opened.at_ms } else { next.complete_at_ms };
@@ -168,7 +168,13 @@ pub fn add(
     next.committed_at_ms = next.committed_at_ms.max(folded.committed_at_ms);
     next.complete_at_ms = known_ms.max(appended_at_ms);
     next.leader_epoch = opened.leader_epoch;
-    next.segments.extend(built);
+    append(&mut next.segments, built);
+}
+
+/// Adds each segment after the others of its kind.
+fn append(segments: &mut Vec<SegmentEntry>, built: impl Iterator<Item = SegmentEntry>) {
+    segments.extend(built);
+    segments.sort_by_key(|entry| !entry.is_history); // a stable sort
 }
 
 #[cfg(test)]

@@ -195,12 +195,15 @@ impl Worker {
         let mut opened = reading.opened;
         let mut intake = BatchCollector::new(reading.reader, self.config.intake());
         self.announce_healthy(&link).await;
-        let mut compaction = compaction::Scheduler::new(store.clone(), scratch, &self.config);
+        // Files and commits are never merged with each other, so each kind has its own scheduler.
+        let scheduler = || compaction::Scheduler::new(store.clone(), scratch, &self.config);
+        let (mut compaction, mut history) = (scheduler(), scheduler());
         loop {
             if let Some(at) = intake.last_import_at() {
                 compaction.extend_import(at);
             }
-            compaction.start_due(&link.manifest);
+            compaction.start_due(&link.manifest.of_kind(false));
+            history.start_due(&link.manifest.of_kind(true));
             let warning = compaction.import_warning(&link.manifest);
             self.set_import_warning(&link, warning).await;
             tokio::select! {
@@ -217,13 +220,15 @@ impl Worker {
                     link = self.advance(store, link, &opened, &mut intake, scratch).await?;
                     link = self.activate_rebuild(store, link).await?;
                 }
-                merged = compaction.next() => {
+                merged = next_merged(&mut compaction, &mut history) => {
                     if let Some(merged) = merged? {
                         link = self.publish_merge(store, link, merged).await?;
                     }
                 }
             }
-            scratch.sweep(&link.manifest, compaction.inputs().as_ref()).await?;
+            let inputs =
+                compaction.inputs().into_iter().chain(history.inputs()).reduce(|a, b| &a | &b);
+            scratch.sweep(&link.manifest, inputs.as_ref()).await?;
         }
     }
 
@@ -296,6 +301,7 @@ impl Worker {
             known,
             is_urgent: self.is_served(),
             is_importing,
+            has_history: link.manifest.growing().iter().any(|entry| entry.is_history),
         };
         let max_text = self.config.max_segment_text_bytes;
         let building = tracing::info_span!("build", ops = ops.len());
@@ -379,5 +385,17 @@ impl Worker {
             store.quarantine(&quarantined).await?;
         }
         Ok(())
+    }
+}
+
+/// Waits for either scheduler. Cancel-safe.
+async fn next_merged(
+    files: &mut compaction::Scheduler,
+    history: &mut compaction::Scheduler,
+) -> Result<Option<Merged>, IndexerError> {
+    tokio::select! {
+        biased;
+        merged = files.next() => merged,
+        merged = history.next() => merged,
     }
 }

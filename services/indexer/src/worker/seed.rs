@@ -113,7 +113,10 @@ impl Worker {
             opened.push(reader.open(entry).await?);
         }
         opened.reverse();
-        let snapshot = blocking(move || Snapshot::new(opened)).await??;
+        let num_history = opened.partition_point(|segment| segment.is_history());
+        let files = opened.split_off(num_history);
+        let history = blocking(move || Snapshot::new(opened)).await??;
+        let files = blocking(move || Snapshot::new(files)).await??;
         let to = (self.sharding, self.tokenizer()?);
         let mut entries = Vec::with_capacity(old.segments.len());
         for (place, was) in old.segments.iter().enumerate() {
@@ -138,7 +141,11 @@ impl Worker {
                 symbols: self.config.symbols,
                 scratch_dir: scratch.folder().to_owned(),
             };
-            let snapshot = snapshot.clone();
+            let (snapshot, place) = if was.is_history {
+                (history.clone(), place)
+            } else {
+                (files.clone(), place - num_history)
+            };
             let convert = move || ax_engine::convert(&snapshot, place, to, options, &dest);
             let built = blocking(convert).await??;
             let entry = placed(built.entry);

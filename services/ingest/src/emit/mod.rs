@@ -22,6 +22,7 @@ mod version;
 
 pub use append::Appender;
 pub use backpressure::Backpressure;
+pub use batcher::Outgoing;
 pub use budget::Budget;
 pub use feed::NumPaths;
 pub use pipeline::{Counted, Job, run, walk_limits};

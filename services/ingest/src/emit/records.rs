@@ -59,6 +59,23 @@ impl RecordMaker {
         records
     }
 
+    /// Builds the change for a commit. If `versions` is empty, the commit is deleted.
+    pub fn commit(&self, id: gix::ObjectId, versions: Vec<FileVersion>) -> NewRecord {
+        let key = DocKey::for_commit(self.repo.clone(), id);
+        let shard = self.router.shard_for_key(&key, self.spread);
+        let body = if versions.is_empty() { ChangeBody::Delete } else { ChangeBody::Put(versions) };
+        self.record(key, body, shard)
+    }
+
+    /// Builds records that delete the repository's commits from all shards.
+    pub fn wipe_history(&self) -> Vec<NewRecord> {
+        let key = DocKey::for_history(self.repo.clone());
+        self.router
+            .all()
+            .map(|shard| self.record(key.clone(), ChangeBody::DeleteHistory, shard))
+            .collect()
+    }
+
     /// Builds records that delete the whole repository from the shards of its current spread.
     pub fn wipe(&self) -> Vec<NewRecord> {
         self.deletions(self.router.shards_of_repo(&self.repo, self.spread))

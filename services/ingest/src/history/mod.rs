@@ -5,8 +5,10 @@
 //! IDs, so that users cannot reach unindexed branches by name or by guessing. Objects dropped by a
 //! force push are not served, even though git still stores them.
 
+mod commit_reader;
 mod describe;
 mod diff;
+mod matches;
 mod reachable;
 mod revision;
 mod scan;
@@ -14,6 +16,7 @@ mod search;
 mod text;
 mod trend;
 
+pub(crate) use commit_reader::{CommitReader, Merges, unlimited_graph};
 pub(crate) use reachable::find_path;
 
 use crate::Filter;
@@ -71,6 +74,7 @@ pub fn read(
         HistoryPart::Resolve => reader.resolve()?,
         HistoryPart::Scan => return reader.scan(),
         HistoryPart::Trend => return reader.trend(),
+        HistoryPart::Matches => return reader.matches(filter),
     };
     reader.describe(&mut response)?;
     Ok(response)

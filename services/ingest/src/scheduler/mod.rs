@@ -341,6 +341,28 @@ impl Scheduler {
         self.repos.insert(name.to_owned(), entry);
     }
 
+    /// Takes a repository for background work, unless it is busy or failing, or an import is running.
+    /// It is not due until [`Self::give_back`].
+    pub fn borrow(&mut self, name: &str) -> bool {
+        let is_importing = self.queues[2..].iter().any(|queue| queue.running > 0);
+        let is_free = |entry: &Entry| {
+            let queue = &self.queues[entry.queue()];
+            !entry.running && entry.failures == 0 && queue.running < queue.limit
+        };
+        if is_importing || !self.repos.get(name).is_some_and(is_free) {
+            return false;
+        }
+        let Some(entry) = self.remove(name) else { return false };
+        self.insert(name, Entry { running: true, ..entry });
+        true
+    }
+
+    /// Returns a borrowed repository to its schedule, which includes any request in the meantime.
+    pub fn give_back(&mut self, name: &str) {
+        let Some(entry) = self.remove(name) else { return };
+        self.insert(name, Entry { running: false, kicked: false, has_changed: false, ..entry });
+    }
+
     fn remove(&mut self, name: &str) -> Option<Entry> {
         let (name, entry) = self.repos.remove_entry(name)?;
         let queue = &mut self.queues[entry.queue()];

@@ -33,6 +33,7 @@ impl IngestService {
     /// Handles a panic in a step. The worker and the claim are lost, so the repository gets new
     /// ones after a delay. Other repositories are unaffected.
     async fn panicked(&mut self, name: &str, panic: JoinError) {
+        self.history.running.take_if(|running| running == name);
         let error = IngestError::Internal(format!("an ingest step panicked: {panic}"));
         tracing::error!(repo = name, %error, "internal error");
         self.scheduler.finished(name, Ended::Failed, self.begun.elapsed(), chance());
@@ -48,6 +49,7 @@ impl IngestService {
 
     async fn finished(&mut self, finished: Finished) {
         let Finished { name, worker, claim, result, progress, took, causes } = finished;
+        let is_backlog = self.history.running.take_if(|running| *running == name).is_some();
         let Some(result) = result else { return self.claimed_elsewhere(&name, worker) };
         let changed = |slot: &Slot| slot.registration != *worker.registration();
         let superseded = result.is_err() && self.slots.get(&name).is_some_and(changed);
@@ -60,7 +62,11 @@ impl IngestService {
             self.shared.pacing.note_failure(&worker.registration().source, error);
         }
         self.update_pace(&name, self.begun.elapsed());
-        self.scheduler.finished(&name, ended, self.begun.elapsed(), chance());
+        if is_backlog && result.is_ok() {
+            self.scheduler.give_back(&name);
+        } else {
+            self.scheduler.finished(&name, ended, self.begun.elapsed(), chance());
+        }
         metrics::histogram!("ax_ingest_step_seconds").record(took.as_secs_f64());
         let removed = matches!(&result, Ok(report) if report.outcome == Outcome::Removed);
         let Some(slot) = self.slots.get_mut(&name) else { return };
@@ -91,6 +97,13 @@ impl IngestService {
         if matches!(&result, Ok(report) if report.outcome == Outcome::UpToDate) {
             progress.rest();
         }
+        if is_backlog && result.is_ok() {
+            // The turn did not look at the files, so any failure in the last report still applies.
+            let failure = self.shared.progress.borrow().get(&name).map(|last| last.failure.clone());
+            progress.lacks(failure.unwrap_or_default());
+            progress.rest();
+        }
+        self.note_waiting_commits(&name);
         show_end(&self.deps, &self.shared, &progress).await;
     }
 

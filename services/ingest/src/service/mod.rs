@@ -4,6 +4,7 @@
 pub(crate) mod connected;
 mod ended;
 mod handle;
+mod history_backlog;
 mod log_outcome;
 mod losses;
 mod orphans;
@@ -85,6 +86,7 @@ pub struct IngestService {
     imported: Option<BTreeSet<String>>,
     /// The active filters, or `None` until they are loaded.
     filters: watch::Receiver<Option<Filter>>,
+    history: history_backlog::HistoryBacklog,
     begun: Instant,
 }
 
@@ -151,6 +153,7 @@ impl IngestService {
             capacity,
             watcher: Watcher::new().map(Arc::new),
             orphans: Vec::new(),
+            history: Default::default(),
             searched_at: None,
             imported: None,
             begun: Instant::now(),
@@ -178,6 +181,7 @@ impl IngestService {
         let mut next_refresh = Instant::now();
         loop {
             self.start_due();
+            self.continue_history();
             let next = self.scheduler.next_due();
             let wake = self.begun + next.unwrap_or(self.begun.elapsed() + ORPHANS_EVERY);
             let registrations = async {
@@ -437,6 +441,7 @@ impl IngestService {
             stop: slot.stop.clone(),
             claim: slot.claim.take(),
             discard: slot.discard.take(),
+            is_backlog: self.history.running.as_deref() == Some(name),
             worker,
             trace,
         };

@@ -35,6 +35,8 @@ pub(super) struct Step {
     pub(super) discard: Option<Discard>,
     pub(super) worker: Worker,
     pub(super) trace: StepTrace,
+    /// Whether the step only emits waiting commits.
+    pub(super) is_backlog: bool,
 }
 
 /// A finished step.
@@ -111,7 +113,14 @@ impl Step {
             also: self.trace.also(),
         };
         self.config.access.connection = self.shared.connection_account(self.worker.registration());
-        let work = self.worker.step(&self.deps, &self.config, &control);
+        let (worker, deps, config) = (&mut self.worker, &self.deps, &self.config);
+        let work = async {
+            if self.is_backlog {
+                worker.continue_history(deps, config, &control).await
+            } else {
+                worker.step(deps, config, &control).await
+            }
+        };
         tokio::pin!(work);
         let first = (started + PUBLISH_EVERY).into();
         let mut tick = tokio::time::interval_at(first, PUBLISH_EVERY);
@@ -120,7 +129,7 @@ impl Step {
             tokio::select! {
                 result = &mut work => return result,
                 _ = tick.tick() => {
-                    if !progress.is_import() && started.elapsed() < LONG {
+                    if self.is_backlog || !progress.is_import() && started.elapsed() < LONG {
                         continue; // most steps find no changes
                     }
                     let shown = show(&self.deps, &self.shared, progress);

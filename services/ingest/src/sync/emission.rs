@@ -52,6 +52,10 @@ pub struct Emission<'a> {
     pub stored: Option<StoredCheckpoint>,
     /// This process's takeover of the repository.
     pub takeover: Takeover,
+    /// The push to run the monitors on.
+    pub push: Option<crate::monitors::Push>,
+    /// A hash of the settings that selected the branches.
+    pub branch_selection: u64,
 }
 
 /// The result of an emission.
@@ -278,6 +282,9 @@ impl Emission<'_> {
         // deletes the older documents, so their replacements must already be in the stream.
         appender.append(job.records.repository_record(&record, self.needs_copies(step))).await?;
         job.blobs.confirm().await?;
+        let earlier = self.stored.as_ref().map(|stored| &stored.value);
+        let monitored =
+            crate::monitors::run(self.deps, self.push.clone(), earlier, &self.snapshot).await?;
         let state = self.emitted_state().await?;
         let token = appender.token();
         let mut watermarks = match &self.stored {
@@ -294,6 +301,14 @@ impl Emission<'_> {
         let target = (&state, &history);
         let reached = (&token, &watermarks);
         let done = checkpoint::complete(name, &self.log_id, target, found, reached, now_ms());
+        let before = self.stored.as_ref().filter(|stored| stored.value.log_id == self.log_id);
+        let history = before.and_then(|stored| stored.value.history.clone());
+        let done = IngestCheckpoint {
+            history,
+            monitored,
+            branch_selection: self.branch_selection,
+            ..done
+        };
         // Write the checkpoint last, because later steps skip whatever it records as complete. The
         // compare-and-set fails if the checkpoint has changed since the intent was saved.
         let revision = self.deps.records.save(self.sign(done), revision).await?;

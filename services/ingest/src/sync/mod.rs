@@ -35,12 +35,14 @@ mod control;
 mod deps;
 mod emission;
 mod emptied;
+mod history;
 mod incomplete;
 mod last_sync;
 mod pending;
 mod preview;
 mod removal;
 mod report;
+mod source_options;
 mod takeover;
 mod worker;
 

@@ -9,8 +9,9 @@ use super::{
     control::Control,
     deps::Deps,
     emission::Emission,
+    source_options::{snapshot_options, source_config},
     takeover::Takeover,
-    worker::{Worker, snapshot_options, source_config},
+    worker::Worker,
 };
 use crate::{
     IngestConfig, IngestError,
@@ -63,6 +64,8 @@ impl Worker {
             return Ok(());
         };
         let emission = Emission {
+            push: None,
+            branch_selection: 0,
             takeover: Takeover::of(deps.records.holder(), None, now_ms()),
             deps,
             config,

@@ -66,6 +66,10 @@ pub async fn remove(
     let mut appender = appender.with_backpressure(control.capacity.import_share().backpressure);
     let files_emitted =
         delete_paths(deps, config, control, registration, known, &records, &mut appender).await?;
+    if let Some(history) = stored.as_ref().and_then(|stored| stored.value.history.as_ref()) {
+        super::history::delete_commits(config, registration, history, &records, &mut appender)
+            .await?;
+    }
     appender.append([records.wipe(), records.leave()].concat()).await?;
     if let Some(stored) = stored {
         let watermarks = appender.watermarks().confirmed(&*deps.log).await?;

@@ -1,5 +1,6 @@
 //! Keeps one repository in sync, and holds its open source and last emitted state.
 
+use super::history::{HistoryIndex, Scope};
 use super::{
     control::Control,
     deps::Deps,
@@ -8,22 +9,20 @@ use super::{
     last_sync::{Fingerprint, LastSync, Unchanged, watch},
     removal::{drop_folders, remove},
     report::{Outcome, SyncReport},
+    source_options::{snapshot_options, source_config},
     takeover::Takeover,
 };
+use crate::monitors::{Push, branch_selection};
 use crate::{
     IngestConfig, IngestError, checkpoint,
     plan::{self, Known, Step},
     purged_blobs,
 };
 use ax_ingest_git::{
-    SourceConfig, SourceError,
+    SourceError,
     progress::Phase,
-    source::tags,
-    source::{
-        GitRepo, Mirror, Snapshot, SnapshotOptions, Source, SourceLocation,
-        directory::DirectorySource,
-    },
-    state::{Limits, RepositoryState},
+    source::{GitRepo, Mirror, Snapshot, Source, SourceLocation, directory::DirectorySource},
+    state::RepositoryState,
     tree_diff::read_verified,
 };
 use ax_model::{RepoName, VersionToken, now_ms};
@@ -54,6 +53,7 @@ pub struct Worker {
     scan_duration: Duration,
     /// Whether the OS reports every change made since the last check or scan started.
     is_watched: bool,
+    history: HistoryIndex,
 }
 
 /// Result of a scan.
@@ -80,6 +80,7 @@ impl Worker {
             notes: SourceNotes::default(),
             scan_duration: Duration::ZERO,
             is_watched: false,
+            history: HistoryIndex::default(),
         })
     }
 
@@ -114,10 +115,52 @@ impl Worker {
         config: &IngestConfig,
         control: &Control,
     ) -> Result<SyncReport, IngestError> {
+        self.run(deps, config, control, Scope::Push).await
+    }
+
+    /// Checks whether commits are waiting for [`Self::continue_history`].
+    pub fn has_waiting_commits(&self) -> bool {
+        self.history.has_work()
+    }
+
+    /// Emits waiting commits for about half a second, without looking for new ones.
+    pub async fn continue_history(
+        &mut self,
+        deps: &Deps,
+        config: &IngestConfig,
+        control: &Control,
+    ) -> Result<SyncReport, IngestError> {
+        self.run(deps, config, control, Scope::Backlog).await
+    }
+
+    async fn run(
+        &mut self,
+        deps: &Deps,
+        config: &IngestConfig,
+        control: &Control,
+        scope: Scope,
+    ) -> Result<SyncReport, IngestError> {
         let started = Instant::now();
         self.scan_duration = Duration::ZERO;
         control.progress.set_notes(self.notes.clone());
-        let mut result = self.try_step(deps, config, control).await;
+        let mut result = match scope {
+            Scope::Push => self.try_step(deps, config, control).await,
+            Scope::Backlog => {
+                Ok(SyncReport::new(Outcome::UpToDate, VersionToken::new(deps.generation)))
+            }
+        };
+        if let Ok(report) = &mut result
+            && self.history.is_due(&self.registration, scope)
+        {
+            let synced =
+                self.history.sync((deps, config, control), &self.registration, scope).await;
+            match synced {
+                Ok(saved) => saved.apply(report, self.last_sync.as_mut(), &control.progress),
+                Err(error) => result = Err(error),
+            }
+            self.notes.history = self.history.progress();
+            control.progress.set_notes(self.notes.clone());
+        }
         match &mut result {
             Ok(report) => report.took = started.elapsed(),
             Err(error) => {
@@ -150,7 +193,7 @@ impl Worker {
         let Scan { snapshot, fingerprint, is_watched, took } =
             self.scan(deps, config, control).await?;
         (self.scan_duration, self.is_watched, self.has_scanned) = (took, is_watched, true);
-        self.notes = snapshot.notes.clone();
+        self.notes = SourceNotes { history: self.history.progress(), ..snapshot.notes.clone() };
         control.progress.set_notes(self.notes.clone());
         let report = self.emit_changes(deps, config, control, snapshot).await?;
         let works_closed = fingerprint.works_closed();
@@ -303,6 +346,7 @@ impl Worker {
         let known = checkpoint::read(stored.as_ref().map(|stored| &stored.value), &log_id);
         let before = stored.as_ref().map(|stored| &stored.value);
         self.check_safe_to_emit(deps, config, &snapshot, before).await?;
+        self.history.note_checkpoint(before);
         let step = match plan::plan(&known, &snapshot.target, now_ms()) {
             Step::Emit(step) => step,
             Step::Nothing if known.unreadable.listed.is_empty() => {
@@ -321,6 +365,14 @@ impl Worker {
         let repo = snapshot.repo.clone();
         let has_placeholders = snapshot.files.as_ref().is_some_and(|files| files.has_deferred());
         let emission = Emission {
+            push: Push::since(
+                before,
+                &snapshot,
+                &self.registration,
+                &config.filter,
+                self.last_sync.is_none(),
+            ),
+            branch_selection: branch_selection(&self.registration),
             takeover,
             deps,
             config,
@@ -378,6 +430,7 @@ impl Worker {
         config: &IngestConfig,
     ) -> Result<(), IngestError> {
         (self.source, self.last_sync, self.has_scanned) = (Arc::default(), None, false);
+        self.history = HistoryIndex::default();
         drop_folders(config, &self.name, &self.registration.source).await
     }
 
@@ -415,30 +468,6 @@ impl Worker {
             tracing::warn!(repo = %self.name, %error, "cannot delete old trees");
         }
     }
-}
-
-pub(super) fn source_config(config: &IngestConfig, registration: &Registration) -> SourceConfig {
-    SourceConfig {
-        paths: registration.paths.clone().unwrap_or_default(),
-        has_tags: registration.branches.iter().any(|pattern| tags::is_pattern(pattern)),
-        ..config.source_config()
-    }
-}
-
-pub(super) fn snapshot_options<'a>(
-    config: &IngestConfig,
-    registration: &'a Registration,
-    spread: u32,
-    defer_reads: bool,
-) -> SnapshotOptions<'a> {
-    let limits = Limits {
-        filters: config.filter.stamp(),
-        purged_at_ms: registration.purged.as_ref().map_or(0, |purged| purged.at_ms),
-        ..Limits::new(config.max_file_bytes)
-    };
-    let (patterns, max_branches) = (&registration.branches, config.max_branches);
-    let facts = ax_cluster::registered_facts(registration);
-    SnapshotOptions { patterns, max_branches, spread, limits, facts, defer_reads }
 }
 
 /// Returns the first phase of a scan.

@@ -153,3 +153,35 @@ async fn corrupt_frame_on_the_disk_is_replaced() {
     eventually("the file is found again", || finds(&node, "marker_a_0_", 1)).await;
     node.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn changes_are_shown_while_a_merged_segment_is_downloaded() {
+    use ax_store::{
+        RetryPolicy, Store,
+        faults::{Fault, FaultStore, Op, Rule},
+    };
+    let faults = FaultStore::new(Arc::new(object_store::memory::InMemory::new()));
+    let store = Store::over(Arc::new(faults.clone()), RetryPolicy::default());
+    let corpus = Corpus { store, ..Corpus::new() };
+    let node = corpus.node().await;
+    write_large(&corpus, "a").await;
+    eventually("the segment is loaded", || finds(&node, "needle", NUM_FILES)).await;
+
+    // Replace the segment with a copy whose download never ends.
+    let shard = corpus.shard(0);
+    let head = shard.head().await.unwrap().unwrap();
+    let mut next = head.next(ax_model::now_ms());
+    let id = ax_store::segment_id(next.epoch, uuid::Uuid::now_v7());
+    let copy = ax_model::SegmentEntry { id: id.clone(), ..next.segments[0].clone() };
+    let file = corpus.dir.path().join(format!("scratch/{}.seg", next.segments[0].id));
+    next.segments[0] = shard.put_segment(&file, &copy).await.unwrap();
+    faults.inject(Rule::always(Op::Get, id.0, Fault::Slow(std::time::Duration::from_secs(3600))));
+    shard.publish(&head, next).await.unwrap();
+
+    for (number, path) in ["a/0.txt", "a/1.txt"].into_iter().enumerate() {
+        corpus.write(0, &[("r", path, "pushed")]).await;
+        eventually("the push is shown", || finds(&node, "pushed", number + 1)).await;
+        assert!(finds(&node, "needle", NUM_FILES - number - 1).await);
+    }
+    node.shutdown().await;
+}

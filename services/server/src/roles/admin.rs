@@ -123,14 +123,21 @@ pub async fn register(
         branches: wanted.branches,
         facts: facts_to_proto(wanted.facts),
         declared: wanted.declared,
+        history_depth: wanted.history.unwrap_or_default().0,
         removals_allowed_at_ms: if wanted.allow_removals { ax_model::now_ms() } else { 0 },
         ..Default::default()
     };
     ax_ingest::check_registration(&registration)?;
     loop {
         let found = keeper.find_registration(name.as_str()).await?;
+        let mut registration = registration.clone();
+        if let Some(there) =
+            found.value.as_ref().filter(|there| !there.removed && wanted.history.is_none())
+        {
+            registration.history_depth = there.history_depth;
+        }
         let registration = match &found.value {
-            None => registration.clone(),
+            None => registration,
             Some(there) if source_shown(there) != source_shown(&registration) => {
                 return Err(already_registered(&name, &source_shown(there)));
             }

@@ -15,8 +15,8 @@ use ax_store::Store;
 use axum::Router;
 use std::{sync::Arc, time::Duration};
 
-/// Creates a coordinator from the configuration. Also spawns the task that backs up and restores
-/// grants, API keys and users.
+/// Creates a coordinator from the configuration. Also spawns the tasks that back up and restore
+/// grants, API keys, users and monitors.
 pub fn coordinator(
     config: &Config,
     (cluster, store): (Cluster, Store),
@@ -27,6 +27,10 @@ pub fn coordinator(
     let scratch = config.cluster.data.join("verify");
     let _ = std::fs::remove_dir_all(&scratch); // leftovers from a killed process
     tokio::spawn(ax_cluster::access::keep_backup(cluster.clone(), store.clone(), note_failure()));
+    tokio::spawn(ax_cluster::monitors::maintain(cluster.clone(), store.clone(), |fault| {
+        metrics::counter!("ax_coordinator_records_errors_total").increment(1);
+        tracing::warn!(%fault, "cannot back up monitors or recover their events; retrying");
+    }));
     Coordinator::new(cluster, store, settings(config, partitions), member)
         .sweeping_blobs(Duration::from_secs(config.coordinator.collect_blobs_seconds), open)
         .with_scratch(scratch)

@@ -16,6 +16,7 @@ pub fn settings(config: &Config) -> IngestConfig {
         exclude: vec![absolute(&config.cluster.data)],
         max_file_bytes: section.max_file_bytes,
         default_spread: section.spread,
+        allows_history: section.history,
         max_branches: section.max_branches as usize,
         // Anyone with push access could expose a private repository by adding it as a submodule.
         submodules: section.submodules

@@ -38,6 +38,7 @@ pub fn name_repositories(
             let name = one.repo_name()?;
             let (branches, facts) = (Vec::new(), PartialFacts::default());
             Ok(NewRepository {
+                history: None,
                 allow_removals: false,
                 source: one.source,
                 name: Some(name),

@@ -139,7 +139,6 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("grep", "raw[0-9]", " → logs/app.log"),
     ("OpenGrok", "type:javascript total", "error → src/app.js"),
     ("Sourcegraph", "type:path cart", "error → app/(shop)/cart.tsx"),
-    ("Sourcegraph", "type:diff foobar", "error → run.sh"),
     ("GitHub", "sort:updated foobar", "error → run.sh"),
     // pasted
     ("log", "Tokenizer raw2 not found", " → logs/app.log"),

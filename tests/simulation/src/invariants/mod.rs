@@ -167,7 +167,7 @@ fn or_end<T>(checked: Result<T, Violation>) -> T {
 }
 
 /// `None` when the key is missing or of another kind.
-fn record<R: Record>(etcd: &Etcd, key: &str) -> Option<R> {
+pub fn record<R: Record>(etcd: &Etcd, key: &str) -> Option<R> {
     let entry = etcd.get(key).filter(|_| key.contains(R::PREFIX))?;
     R::decode(entry.value.clone()).ok()
 }

@@ -176,6 +176,7 @@ impl DirectorySource {
             },
             default_branch: String::new(),
             left_out: Vec::new(),
+            over_limit: Vec::new(),
             committed_at_ms: vec![scanned.newest_ms.min(ax_model::now_ms())],
             totals: Some(scanned.totals),
             trees: self.tree_store.handle(),

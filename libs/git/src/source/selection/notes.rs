@@ -82,6 +82,7 @@ impl Notes {
         let excluded =
             self.excluded.into_iter().map(|(path, reason)| ExcludedPath { path, reason });
         SourceNotes {
+            history: None,
             excluded: excluded.collect(),
             more_excluded: largest_first(self.more_excluded),
             warnings: self.warnings,

@@ -123,7 +123,7 @@ impl Root {
 
     /// Reports a repository as missing. Responses list missing parts by shard, so this names the
     /// shard that has the repository's record.
-    pub(super) fn missing_repository(&self, repo: &str, fault: &CodedError) -> Missing {
+    pub(in crate::root) fn missing_repository(&self, repo: &str, fault: &CodedError) -> Missing {
         let router = Router::new(self.sharding().partitions);
         Missing {
             shard: RepoName::new(repo).map_or(0, |name| router.home_of_repo(&name).0),

@@ -11,7 +11,7 @@ use std::{collections::BTreeSet, path::Path};
 #[derive(Default)]
 struct Contents {
     /// The path and the blob of each matching version.
-    versions: Vec<(String, BlobId)>,
+    versions: Vec<(String, String)>,
     /// Other repositories that contain one of the purged blobs.
     others: BTreeSet<String>,
 }
@@ -51,8 +51,18 @@ fn read(file: &Path, target: &Target) -> Result<Contents, EngineError> {
         if text.repo != target.repo.as_str() {
             contents.others.extend(target.has_blob(&blob).then(|| text.repo.to_owned()));
         } else if target.matches(&path, &blob, text.as_of) {
-            contents.versions.push((path.into_owned(), blob));
+            contents.versions.push((path.into_owned(), blob.to_string()));
         }
     }
+    segment.for_each_changed_file(|repo, file| {
+        let old_path = if file.old_path.is_empty() { file.path.clone() } else { file.old_path };
+        for (path, blob) in [(old_path, file.old_blob), (file.path, file.new_blob)] {
+            if repo != target.repo.as_str() {
+                contents.others.extend(target.blobs.contains(&blob).then(|| repo.to_owned()));
+            } else if !blob.is_empty() && target.includes(&path, &blob) {
+                contents.versions.push((path, blob));
+            }
+        }
+    })?;
     Ok(contents)
 }

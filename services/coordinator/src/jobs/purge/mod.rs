@@ -27,7 +27,7 @@ use ax_cluster::{
     Generations,
     jobs::{Outcome, Purge},
 };
-use ax_model::{BlobId, Code, CodedError, Offset};
+use ax_model::{Code, CodedError, Offset};
 use ax_snapshots::Progress;
 use ax_store::Store;
 use report::Report;
@@ -90,12 +90,12 @@ impl Run<'_> {
     }
 
     /// Records a version that has to be erased.
-    fn note_version(&mut self, path: &str, blob: &BlobId) -> Result<(), CodedError> {
-        if self.wanted.everything {
+    fn note_version(&mut self, path: &str, blob: &str) -> Result<(), CodedError> {
+        if self.wanted.everything || path.starts_with(ax_model::HISTORY_PREFIX) {
             return Ok(());
         }
         self.report.version(path, blob.to_string());
-        self.target.learn(path, &blob.to_string())
+        self.target.learn(path, blob)
     }
 
     /// Reports what a purge would erase, without changing anything.

@@ -127,7 +127,9 @@ impl Run<'_> {
             found.unreplaced.remove(&(partition, key));
             return Ok(());
         }
-        versions.iter().try_for_each(|version| self.note_version(&key.path, &version.blob))?;
+        versions
+            .iter()
+            .try_for_each(|version| self.note_version(&key.path, &version.blob.to_string()))?;
         found.num_records += 1;
         found.last.insert(partition, record.offset);
         found.unreplaced.insert((partition, key));

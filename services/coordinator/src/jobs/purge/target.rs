@@ -74,7 +74,9 @@ impl Target {
 
     /// Checks whether a file version in the repository must be erased.
     pub fn matches(&self, path: &str, blob: &BlobId, as_of: u32) -> bool {
+        // Any older commit may have lines of the content, so ingest emits the history again.
         self.wanted.everything
+            || as_of < self.before && path.starts_with(ax_model::HISTORY_PREFIX)
             || as_of < self.before && self.found.keys().any(|target| is_within(path, target))
             || self.has_blob(blob)
     }

@@ -34,6 +34,7 @@ impl Fold {
         let repo = change.key.repo.to_string();
         let place = (shard, repo.clone(), change.key.path.clone());
         match change.body {
+            ChangeBody::DeleteHistory => {}
             ChangeBody::Put(versions) => {
                 self.docs.insert(place, versions);
             }

@@ -3,6 +3,7 @@
 
 mod admin;
 mod callers;
+mod commits;
 mod cost;
 mod duplicates;
 mod error_pages;

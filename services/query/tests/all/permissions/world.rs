@@ -186,6 +186,9 @@ impl Dice {
             " -repo:OF",
             " repo:SECRET",
             " visibility:public",
+            " type:diff",
+            " type:commit",
+            " type:diff author:SECRET select:repo",
         ]);
         pattern + &filter.replace("SECRET", secret).replace("OF", of)
     }
@@ -208,7 +211,7 @@ impl Dice {
                 ("resolve_symbol", json!({"repo": repo.name, "path": path, "line": 1, "column": 5, "find": "references"})),
                 ("outline_file", json!({"repo": part, "path": path})),
                 ("list_commits", json!({"repo": part})),
-                ("read_diff", json!({"repo": part})),
+                ("read_diff", json!({"repo": part})), ("search_history", json!({"query": word})),
                 ("blame_file", json!({"repo": part, "path": path})),
                 ("list_files", json!({"repo": part})),
                 ("list_repos", json!({"query": ""})),
@@ -270,6 +273,9 @@ impl Dice {
             "/trend?q=QUERY&since=2026-01-01&until=2026-01-02",
             "/api/v1/trend?q=QUERY&since=2026-01-01&until=2026-01-02",
             "/api/v1/commits?repo=REPO",
+            "/api/v1/search?q=type:diff+WORD&limit=3",
+            "/?q=type:commit+WORD",
+            "/api/v1/monitor-preview?q=WORD",
             "/api/v1/diff?repo=REPO",
             "/api/v1/blame?repo=REPO&path=PATH",
             "/api/v1/file?repo=REPO&path=PATH&rev=HEAD~",
@@ -355,6 +361,17 @@ pub async fn site_of(repos: &[&Repo]) -> Site {
         if files.len() + records.len() > 0 {
             site.corpus.write_with(shard, (files.len() + records.len()) as u64, fill).await;
         }
+    }
+    for shard in 0..SHARDS {
+        let files =
+            repos.iter().flat_map(|repo| repo.files.iter().take(8).map(move |file| (*repo, file)));
+        let commits: Vec<_> = files
+            .filter(|(_, file)| file.0 == shard)
+            .filter_map(|(repo, (.., path, text))| {
+                Some(super::commits::commit(&repo.name, &repo.secret, path, text.as_ref()?))
+            })
+            .collect();
+        super::commits::write(&site.corpus, shard, commits).await;
     }
     for repo in repos {
         let (name, facts) = (

@@ -47,6 +47,11 @@ async fn the_server_answers_as_its_description_says() {
     let set = json!({"name": "web", "repositories": ["shop"]});
     let added = http.post(format!("{}/api/v1/sets", server.api().base())).json(&set);
     assert_eq!(added.send().await.unwrap().status(), 200);
+    let watched = json!({"name": "main", "query": "main", "replace": true});
+    for route in ["monitors", "saved-searches"] {
+        let added = http.post(format!("{}/api/v1/{route}", server.api().base())).json(&watched);
+        assert_eq!(added.send().await.unwrap().status(), 200);
+    }
     for method in ["get", "post", "delete"] {
         for (path, operation) in paths.iter().filter_map(|(path, it)| Some((path, it.get(method)?)))
         {
@@ -68,6 +73,7 @@ async fn the_server_answers_as_its_description_says() {
                     let body = match path.rsplit('/').next() {
                         Some("connections") => connection.clone(),
                         Some("sets") => set.clone(),
+                        Some("monitors" | "saved-searches") => watched.clone(),
                         Some("tasks") => json!({"action": "plan"}),
                         Some("repos") => json!({"source": repo.path()}),
                         Some("plugins") => {
@@ -292,6 +298,8 @@ fn addresses(path: &str, operation: &Value) -> Vec<String> {
         let name = parameter["name"].as_str().unwrap();
         assert_ne!(parameter["description"], "", "{name}");
         let value = VALUES.split(' ').find_map(|it| it.strip_prefix(name)?.strip_prefix('='));
+        let id = ax_cluster::monitors::derive_id(&["anybody", "main"]);
+        let value = value.or(["monitor", "search"].contains(&name).then_some(&id));
         let value =
             value.unwrap_or(if parameter["schema"]["type"] == "boolean" { "true" } else { "1" });
         let is_of_place =

@@ -16,9 +16,15 @@ async fn secret_is_erased_from_every_disk_the_topic_and_the_bucket() {
     let api = &cluster.api("query-1").unwrap();
     let repo = repo_with_files(&cluster.repos(), "shop").await;
     leak(&repo).await;
-    api.register(&format!("file://{}", repo.path().display()), "shop").await.unwrap();
+    ax(
+        api,
+        &format!("repos add file://{} --name shop --history all --wait", repo.path().display()),
+        0,
+    )
+    .await;
     for node in ["query-1", "query-2"] {
         cluster.api(node).unwrap().wait_for_count("leaked", 2, WITHIN).await.unwrap();
+        cluster.api(node).unwrap().wait_for_count("type:diff leaked", 1, WITHIN).await.unwrap();
     }
     ax(api, "snapshot create with-secret", 0).await;
     force_push(&repo).await;
@@ -40,10 +46,11 @@ async fn secret_is_erased_from_every_disk_the_topic_and_the_bucket() {
     cluster.kill9("query-2").unwrap();
     let report = purge_across_a_crash(&mut cluster, api).await;
     assert_eq!(count(&report, "snapshots"), 1);
-    assert_eq!(count(&report, "large-texts"), 1);
+    assert_eq!(count(&report, "large-texts"), 2, "the file and its diff");
     assert_eq!(report["remaining"], json!([]));
     assert_eq!(places.iter().flat_map(|it| copies_in(it)).collect::<Vec<_>>(), [] as [&Path; 0]);
     check_topic_settings_are_restored(&cluster, api).await;
+    api.wait_for_count("type:diff harmless", 1, WITHIN).await.unwrap();
 
     assert!(!copies_in(&offline).is_empty());
     cluster.restart("query-2").await.unwrap();

@@ -10,6 +10,8 @@
 //!
 //! See `docs/reference/query.md` for the full grammar and the values of each filter.
 
+mod history;
+
 use std::ops::Range;
 
 use crate::{
@@ -81,16 +83,37 @@ pub fn parse(text: &str, limits: &Limits) -> Result<Query, QueryError> {
     if text.len() > limits.max_bytes {
         return Err(too_long(text.len(), limits));
     }
-    let scanner = Scanner::new(text);
-    let mut parser =
-        Parser { scanner, limits, depth: 0, num_atoms: 0, settings: Settings::default() };
+    if crate::history::mentions_history(text) {
+        let query = parse_as(text, limits, true)?;
+        if query.shape.history.is_some() {
+            return Ok(query);
+        }
+    }
+    parse_as(text, limits, false)
+}
+
+fn parse_as(text: &str, limits: &Limits, is_history: bool) -> Result<Query, QueryError> {
+    let mut parser = Parser {
+        scanner: Scanner::new(text),
+        limits,
+        depth: 0,
+        num_atoms: 0,
+        settings: Settings::default(),
+        is_history,
+        history_conflict: None,
+    };
     let expr = parser.disjunction()?;
     if let Some(')') = parser.scanner.peek() {
         let at = parser.scanner.pos;
         return Err(QueryError::new(Syntax, at..at + 1, "unmatched closing parenthesis")
             .hint("remove it, or put the text in quotes: \")\""));
     }
-    let Some(expr) = expr else {
+    if let Some(error) = parser.history_conflict.filter(|_| parser.settings.is_history()) {
+        return Err(error);
+    }
+    // `type:commit` alone lists the newest commits.
+    let every = || RawExpr::Atom(RawAtom::Fact(FactFilter { fact: Fact::Archived, wanted: None }));
+    let Some(expr) = expr.or_else(|| parser.settings.is_history().then(every)) else {
         return Err(QueryError::new(Empty, 0..text.len(), "the query has nothing to search for")
             .hint("enter a word, a \"phrase\", a /regex/ or a filter such as file:*.rs"));
     };
@@ -108,6 +131,10 @@ struct Parser<'a> {
     depth: usize,
     num_atoms: usize,
     settings: Settings,
+    /// Whether filters such as `author:` are recognised.
+    is_history: bool,
+    /// The error for the first term that a history search does not support.
+    history_conflict: Option<QueryError>,
 }
 
 /// A subexpression, or `None` if it consists only of query-wide settings.
@@ -221,7 +248,9 @@ impl<'a> Parser<'a> {
 
     fn atom(&mut self) -> Result<Part, QueryError> {
         let start = self.scanner.pos;
+        let of_commit = self.commit_filter()?;
         let part = match self.scanner.filter_name() {
+            _ if of_commit.is_some() => of_commit,
             Some(name) if sets::is_at(&self.scanner, name) => Some(sets::read(&mut self.scanner)),
             Some(name) if OwnerFilter::is_next(&self.scanner, name) => {
                 Some(RawExpr::Atom(RawAtom::Owner(OwnerFilter::read(&mut self.scanner)?)))
@@ -229,6 +258,11 @@ impl<'a> Parser<'a> {
             Some(name) if self.is_filter(name)? => self.filter(name)?,
             _ => Some(self.text(Field::Either)?),
         };
+        if self.history_conflict.is_none()
+            && let Some(term) = &part
+        {
+            self.history_conflict = history::conflict(term, start..self.scanner.pos);
+        }
         self.num_atoms += 1;
         if self.num_atoms <= self.limits.max_atoms {
             return Ok(part);

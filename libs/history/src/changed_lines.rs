@@ -1,0 +1,158 @@
+//! Extracts the added and removed lines of a file, in the form that the history index stores.
+
+use crate::hunks::diff;
+use ax_proto::changes::FileChange;
+use gix::bstr::ByteSlice;
+use gix_imara_diff::InternedInput;
+use rustc_hash::FxHashMap;
+
+/// Equal text is skipped in blocks of this size. One block is retained, because the position of an
+/// ambiguous change is chosen by its surroundings.
+const BLOCK_BYTES: usize = 1024;
+
+/// Compares two texts. Sets only the `text` and `runs` of the result.
+pub fn changed_lines(old: &[u8], new: &[u8]) -> FileChange {
+    let mut lines = Lines::default();
+    lines.add(old, new, |_, _| true);
+    lines.into()
+}
+
+/// Returns the lines that a merge itself added or removed, for example to resolve a conflict or by
+/// discarding one side. `first` is the text in its first parent. `others` has the text in each other
+/// parent, and in that parent's merge base with the first.
+pub fn merge_lines(first: &[u8], others: &[[&[u8]; 2]], new: &[u8]) -> FileChange {
+    let (in_first, mut in_new) = (count_lines(first), count_lines(new));
+    let in_others: Vec<_> = others.iter().map(|texts| texts.map(count_lines)).collect();
+    let mut lines = Lines::default();
+    for old in [first].into_iter().chain(others.iter().map(|[parent, _]| *parent)) {
+        lines.add(old, new, |is_removed, line| {
+            // Compute how often an automatic merge could have the line. If both sides added or
+            // removed it, that may be one change or two.
+            let count = |lines: &LineCounts<'_>| lines.get(line).copied().unwrap_or_default();
+            let (mut min, mut max) = (count(&in_first), count(&in_first));
+            for [parent, base] in &in_others {
+                let [ours, theirs] = [&in_first, parent].map(|side| count(side) - count(base));
+                let only_theirs = theirs - ours.clamp(theirs.min(0), theirs.max(0));
+                min += theirs.min(only_theirs);
+                max += theirs.max(only_theirs);
+            }
+            let actual = in_new.entry(line).or_default();
+            let is_own = if is_removed { *actual < min } else { *actual > max.max(0) };
+            if is_own {
+                *actual += if is_removed { 1 } else { -1 };
+            }
+            is_own
+        });
+    }
+    lines.into()
+}
+
+type LineCounts<'a> = FxHashMap<&'a [u8], i64>;
+
+fn count_lines(text: &[u8]) -> LineCounts<'_> {
+    let mut counts = LineCounts::default();
+    text.lines_with_terminator().for_each(|line| *counts.entry(line).or_default() += 1);
+    counts
+}
+
+#[derive(Default)]
+struct Lines {
+    text: Vec<u8>,
+    runs: Vec<[u32; 3]>,
+}
+
+impl Lines {
+    fn add<'a>(
+        &mut self,
+        old: &'a [u8],
+        new: &'a [u8],
+        mut is_wanted: impl FnMut(bool, &'a [u8]) -> bool,
+    ) {
+        let (num_skipped, old, new) = without_equal_ends(old, new);
+        let input = InternedInput::new(old, new);
+        for hunk in diff(&input).hunks() {
+            for (is_removed, tokens, range) in
+                [(true, &input.before, hunk.before), (false, &input.after, hunk.after)]
+            {
+                let lines = range.map(|index| (index, input.interner[tokens[index as usize]]));
+                for (index, line) in lines.filter(|(_, line)| is_wanted(is_removed, line)) {
+                    self.push(2 * (num_skipped + index + 1) + u32::from(is_removed), line);
+                }
+            }
+        }
+    }
+
+    fn push(&mut self, start: u32, line: &[u8]) {
+        let line = line.strip_suffix(b"\n").unwrap_or(line);
+        self.text.extend_from_slice(line);
+        self.text.push(b'\n');
+        let len = line.len() as u32 + 1;
+        match self.runs.last_mut() {
+            Some([first, num_lines, num_bytes]) if *first + 2 * *num_lines == start => {
+                *num_lines += 1;
+                *num_bytes += len;
+            }
+            _ => self.runs.push([start, 1, len]),
+        }
+    }
+}
+
+impl From<Lines> for FileChange {
+    fn from(Lines { text, runs }: Lines) -> Self {
+        Self { text: text.into(), runs: runs.into_flattened(), ..Self::default() }
+    }
+}
+
+/// Removes most of the equal lines at both ends, which is much faster than hashing them. Also
+/// returns the number of lines that were removed from the start.
+fn without_equal_ends<'a>(old: &'a [u8], new: &'a [u8]) -> (u32, &'a [u8], &'a [u8]) {
+    fn skippable<'a>(blocks: impl Iterator<Item = (&'a [u8], &'a [u8])>) -> usize {
+        blocks.take_while(|(old, new)| old == new).count().saturating_sub(1) * BLOCK_BYTES
+    }
+    let start = skippable(old.chunks_exact(BLOCK_BYTES).zip(new.chunks_exact(BLOCK_BYTES)));
+    let start = old[..start].rfind_byte(b'\n').map_or(0, |at| at + 1);
+    let num_skipped = old[..start].iter().map(|byte| u32::from(*byte == b'\n')).sum();
+    let (old, new) = (&old[start..], &new[start..]);
+    let tail = skippable(old.rchunks_exact(BLOCK_BYTES).zip(new.rchunks_exact(BLOCK_BYTES)));
+    let tail = old[old.len() - tail..].find_byte(b'\n').map_or(0, |at| tail - at - 1);
+    (num_skipped, &old[..old.len() - tail], &new[..new.len() - tail])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_of_a_long_file_keep_their_numbers() {
+        let old: String = (1..=2000).map(|number| format!("line {number}\n")).collect();
+        for number in [1, 240, 1000, 2000] {
+            let line = format!("line {number}\n");
+            let found = changed_lines(old.as_bytes(), old.replace(&line, "new\n").as_bytes());
+            assert_eq!(found.text, format!("{line}new\n"));
+            assert_eq!(found.runs, [2 * number + 1, 1, line.len() as u32, 2 * number, 1, 4]);
+        }
+    }
+
+    #[test]
+    fn merge_has_only_the_lines_that_an_automatic_merge_would_not_change() {
+        // Each letter is a line: the base, both parents, the merge, and the merge's own changes.
+        for case in [
+            "ab xab aby xaby ",
+            "a ax ax ax ",
+            "a xa ax xax ",
+            "ab a a a ",
+            "a a ax a -x",
+            "a ax ay ay -x",
+            "ab ab a ab +b",
+            "a ax a axz +z",
+            "ab ab ab a -b",
+        ] {
+            let words: Vec<_> = case.split(' ').collect();
+            let [base, first, other, new] =
+                [0, 1, 2, 3].map(|i| Vec::from_iter(words[i].bytes().flat_map(|c| [c, b'\n'])));
+            let found = merge_lines(&first, &[[&other, &base]], &new);
+            let sign = found.runs.first().map_or("", |start| ["+", "-"][*start as usize % 2]);
+            assert_eq!(format!("{sign}{}", found.text.trim_ascii().as_bstr()), words[4], "{case}");
+        }
+    }
+}

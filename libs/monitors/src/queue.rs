@@ -1,0 +1,177 @@
+//! Works through the queue of events.
+//!
+//! Every query node does this. A node claims an event by moving its due time forward with a
+//! compare-and-set, so another node takes over if it dies. An event leaves the queue only after it
+//! is in the log.
+
+use crate::{Notice, redacted_address, sender::TIMEOUT};
+use async_trait::async_trait;
+use ax_cluster::{
+    Cluster, PutOutcome, Record, Table,
+    access::Expect,
+    monitors::{Delivery, Event, Monitor, QueuedEvent, Target, TargetKind, is_event_of},
+};
+use ax_model::{CodedError, ContentHash, now_ms};
+use futures::{StreamExt, future::join_all, stream::FuturesUnordered};
+use std::{collections::BTreeMap, time::Duration};
+use tokio::time::{sleep, timeout};
+
+/// The length of a claim. It exceeds the time to prepare a notice (3 s) and to send it (10 s).
+const CLAIM_MS: i64 = 15_000;
+/// The delay between attempts starts at a second, and doubles up to this value.
+const MAX_DELAY_MS: i64 = 900_000;
+/// The attempts for a target last about a day.
+const MAX_ATTEMPTS: u32 = 105;
+/// How long to wait for a missing monitor or permission, which a coordinator may be restoring.
+const GRACE_MS: i64 = 600_000;
+const MAX_RUNNING: usize = 64;
+/// This limit stops a monitor with a slow target from delaying the others.
+const MAX_RUNNING_PER_MONITOR: usize = 4;
+const POLL: Duration = Duration::from_secs(1);
+
+/// The steps of a delivery that depend on the query node and on the network.
+#[async_trait]
+pub trait Courier: Send + Sync {
+    /// Prepares an event. Returns `None` if the monitor's owner may not read its repository now.
+    async fn prepare(&self, monitor: &Monitor, event: &Event)
+    -> Result<Option<Notice>, CodedError>;
+
+    /// Makes one attempt to send a notice.
+    async fn send(&self, target: &Target, notice: &Notice) -> Result<(), String>;
+}
+
+/// Delivers the events in `queue` until the future is dropped.
+pub async fn deliver_events(
+    cluster: Cluster,
+    mut queue: Table<QueuedEvent>,
+    courier: impl Courier,
+) {
+    let (cluster, courier) = (&cluster, &courier as &dyn Courier);
+    let (mut attempts, mut running) = (FuturesUnordered::new(), BTreeMap::<String, String>::new());
+    loop {
+        let (rows, now_ms) = (queue.rows(), now_ms());
+        let mut events: Vec<_> = rows.values().filter_map(|queued| queued.event.as_ref()).collect();
+        let oldest_ms = events.iter().map(|event| event.at_ms).min().unwrap_or(now_ms);
+        metrics::gauge!("ax_query_monitor_queue_age_seconds")
+            .set((now_ms - oldest_ms) as f64 / 1000.0);
+        events.retain(|event| event.due_at_ms <= now_ms);
+        events.sort_by_key(|event| (event.due_at_ms, event.at_ms));
+        for event in events {
+            if running.len() >= MAX_RUNNING {
+                break;
+            }
+            let num_running = running.values().filter(|monitor| **monitor == event.monitor).count();
+            if num_running < MAX_RUNNING_PER_MONITOR
+                && running.insert(event.id(), event.monitor.clone()).is_none()
+            {
+                attempts.push(attempt(cluster, courier, event.id()));
+            }
+        }
+        tokio::select! {
+            biased;
+            Some(id) = attempts.next() => drop(running.remove(&id)),
+            () = queue.changed() => {}
+            () = sleep(POLL), if !rows.is_empty() => {}
+        }
+    }
+}
+
+/// Makes one attempt for the event with the key `id`, and returns the key.
+async fn attempt(cluster: &Cluster, courier: &dyn Courier, id: String) -> String {
+    match claim_and_deliver(cluster, courier, &id).await {
+        Ok(true) => {}
+        Ok(false) => sleep(POLL / 10).await, // this node's copy of the queue is out of date
+        Err(error) => {
+            tracing::warn!(%error, "cannot process a monitor event; will retry");
+            sleep(POLL * 3).await;
+        }
+    }
+    id
+}
+
+/// Returns false if another node has the event.
+async fn claim_and_deliver(
+    cluster: &Cluster,
+    courier: &dyn Courier,
+    id: &str,
+) -> Result<bool, CodedError> {
+    let Some(stored) = cluster.get::<QueuedEvent>(id).await? else { return Ok(false) };
+    let Some(mut event) = stored.value.event.filter(|it| it.due_at_ms <= now_ms()) else {
+        return Ok(false);
+    };
+    event.due_at_ms = now_ms() + CLAIM_MS;
+    let claim = QueuedEvent { event: Some(event.clone()) };
+    let PutOutcome::Done(revision) = cluster.put(&claim, Expect::At(stored.revision), None).await?
+    else {
+        return Ok(false);
+    };
+    if cluster.get::<Event>(id).await?.is_none() {
+        let monitor = cluster.get::<Monitor>(&event.monitor).await?.map(|stored| stored.value);
+        if let Some(delay_ms) = deliver(courier, monitor, &mut event).await? {
+            event.due_at_ms = now_ms() + delay_ms;
+            cluster.put(&QueuedEvent { event: Some(event) }, Expect::At(revision), None).await?;
+            return Ok(true);
+        }
+        cluster.put(&event, Expect::Absent, None).await?;
+    }
+    cluster.delete::<QueuedEvent>(id, Expect::Any).await?;
+    Ok(true)
+}
+
+/// Sends an event to the targets that lack it. Returns the delay until the next attempt, if any.
+async fn deliver(
+    courier: &dyn Courier,
+    monitor: Option<Monitor>,
+    event: &mut Event,
+) -> Result<Option<i64>, CodedError> {
+    let notice = match &monitor {
+        Some(monitor) if is_event_of(monitor, event) => courier.prepare(monitor, event).await?,
+        _ => None,
+    };
+    event.withheld = notice.is_none();
+    let Some(notice) = notice else {
+        let age_ms = now_ms() - event.at_ms;
+        let may_change = age_ms < GRACE_MS && monitor.is_none_or(|monitor| !monitor.removed);
+        return Ok(may_change.then_some(age_ms.max(1_000)));
+    };
+    let sends = notice
+        .monitor
+        .targets
+        .iter()
+        .map(|target| send(courier, target, &notice, &event.deliveries));
+    event.deliveries = join_all(sends).await;
+    let attempts = event.deliveries.iter().filter(|it| !it.delivered).map(|it| it.attempts).min();
+    Ok(attempts.filter(|num| *num < MAX_ATTEMPTS).map(|num| MAX_DELAY_MS.min(500 << num.min(20))))
+}
+
+async fn send(
+    courier: &dyn Courier,
+    target: &Target,
+    notice: &Notice,
+    earlier: &[Delivery],
+) -> Delivery {
+    let kind = match target.kind() {
+        TargetKind::Webhook => "webhook",
+        TargetKind::Slack => "slack",
+        TargetKind::Email => "email",
+    };
+    let hash = ContentHash::of(format!("{kind} {}", target.address).as_bytes()).stamp();
+    let known =
+        earlier.iter().find(|delivery| delivery.target == hash).cloned().unwrap_or_default();
+    if known.delivered {
+        return known;
+    }
+    let sent = timeout(TIMEOUT, courier.send(target, notice)).await;
+    let sent = sent.unwrap_or_else(|_| Err(format!("no response within {} s", TIMEOUT.as_secs())));
+    let outcome = if sent.is_ok() { "delivered" } else { "failed" };
+    metrics::counter!("ax_query_monitor_attempts_total", "kind" => kind, "outcome" => outcome)
+        .increment(1);
+    Delivery {
+        target: hash,
+        label: format!("{kind} {}", redacted_address(target)),
+        attempts: known.attempts + 1,
+        at_ms: now_ms(),
+        delivered: sent.is_ok(),
+        failure: sent.err().map_or(known.failure, |failure| format!("{failure:.200}")),
+    }
+}

@@ -1,0 +1,121 @@
+//! Matches a monitor's query against commits in git. Monitors need no history index, so previews
+//! and messages do not use it either.
+
+use super::{
+    Root,
+    history::{disabled, has_commits},
+    outdated_ingest,
+    revision::AT_ONCE,
+};
+use crate::{json::file_body, query_parsing};
+use ax_api::{monitors::MonitorPreview, search::FileBody};
+use ax_model::{CodedError, RepoName};
+use ax_proto::{
+    monitors::Event,
+    search::{HistoryPart, HistoryRequest, HistorySearch, Repository, Scan, SearchOptions},
+};
+use ax_query::Query;
+use futures::{StreamExt, stream};
+use std::{cmp::Reverse, sync::Arc};
+
+/// A preview reads this many commits in each of the most recently changed repositories.
+const PREVIEW_COMMITS: u32 = 100;
+const PREVIEW_REPOSITORIES: usize = 20;
+const MAX_LISTED: usize = 25;
+const LINES_PER_COMMIT: u32 = 10;
+const TIMEOUT_MS: u32 = 2_000;
+
+impl Root {
+    /// Parses a query for commits. Returns its text with `type:diff`, unless it selects history
+    /// already, and the query with its sets expanded.
+    pub async fn history_query(&self, typed: &str) -> Result<(String, Arc<Query>), CodedError> {
+        const PREFIX: &str = "type:diff ";
+        let (typed, deadline) = (typed.trim(), self.deadline());
+        let mut parsed = None;
+        if typed.is_empty() || ax_query::mentions_history(typed) {
+            parsed = Some(query_parsing::interpret(typed, deadline).await?);
+        }
+        let parsed = match parsed.filter(|parsed| parsed.query.shape.history.is_some()) {
+            Some(parsed) => parsed,
+            None => query_parsing::interpret(&format!("{PREFIX}{typed}"), deadline)
+                .await
+                .map_err(|fault| CodedError { span: None, ..fault })?,
+        };
+        let expanded = self.expand_sets(&parsed.query, deadline).await?;
+        Ok((parsed.text.clone(), expanded.map_or_else(|| parsed.query.clone(), |it| it.query)))
+    }
+
+    /// Lists the recent commits that a monitor would have matched.
+    pub async fn preview_monitor(&self, typed: &str) -> Result<MonitorPreview, CodedError> {
+        let (text, query) = self.history_query(typed).await?;
+        if !self.has_history() {
+            return Err(disabled());
+        }
+        let all = self.all_repositories().await?;
+        let (mut repos, mut missing) = (all.repositories, all.missing);
+        repos.retain(|repo| has_commits(repo) && query.expr.may_match_repository(&repo.name));
+        repos.sort_by_key(|repo| Reverse(repo.committed_at_ms));
+        repos.truncate(PREVIEW_REPOSITORIES);
+        let query = &query;
+        let scans = stream::iter(repos).map(|repo| async move {
+            let request = HistoryRequest { limit: PREVIEW_COMMITS, ..Default::default() };
+            (repo.name.clone(), self.ask_for_matches(repo, query, request).await)
+        });
+        let mut preview = MonitorPreview { query: text, ..Default::default() };
+        for (name, scan) in scans.buffered(AT_ONCE).collect::<Vec<_>>().await {
+            match scan {
+                Ok(scan) => {
+                    preview.num_repositories += 1;
+                    preview.num_commits += scan.num_candidates;
+                    preview.commits.extend(scan.files.into_iter().map(file_body));
+                }
+                Err(fault) => missing.push(self.missing_repository(&name, &fault)),
+            }
+        }
+        preview.num_matches = preview.commits.len() as u64;
+        preview.commits.sort_by_key(|commit| Reverse(commit.committed_at_ms));
+        preview.commits.truncate(MAX_LISTED);
+        Ok(MonitorPreview { missing: missing.into_iter().map(Into::into).collect(), ..preview })
+    }
+
+    /// Reads the matching lines of an event, with today's permissions, filters and purges. Returns
+    /// `None` if they are not available.
+    pub async fn event_matches(&self, query: &str, event: &Event) -> Option<FileBody> {
+        if event.dropped || !event.unchecked.is_empty() {
+            return None;
+        }
+        let (_, query) = self.history_query(query).await.ok()?;
+        let repo = self.repository(&RepoName::new(&event.repo).ok()?).await.ok()??;
+        let request = HistoryRequest {
+            commit: event.commit.clone(),
+            heads: event.branches.clone(),
+            ..Default::default()
+        };
+        self.ask_for_matches(repo, &query, request).await.ok()?.files.pop().map(file_body)
+    }
+
+    async fn ask_for_matches(
+        &self,
+        repo: Repository,
+        query: &Query,
+        request: HistoryRequest,
+    ) -> Result<Scan, CodedError> {
+        let options = SearchOptions {
+            timeout_ms: TIMEOUT_MS,
+            max_lines_per_file: LINES_PER_COMMIT,
+            ..Default::default()
+        };
+        let request = HistoryRequest {
+            repo: repo.name.clone(),
+            part: HistoryPart::Matches.into(),
+            search: Some(HistorySearch {
+                query: query.to_string(),
+                repository: Some(repo),
+                options: Some(options),
+                ..Default::default()
+            }),
+            ..request
+        };
+        self.ask_history(request).await?.scan.ok_or_else(outdated_ingest)
+    }
+}

@@ -1,0 +1,56 @@
+//! Matches a monitor's query against commits that are read from git, for previews and messages.
+
+use super::{CommitReader, Merges, Reader, lacks};
+use ax_engine::{CommitMatcher, CommitSource, EngineError, SearchOptions, Stop};
+use ax_history::Head;
+use ax_model::{CodedError, RepositoryFacts, copy_facts};
+use ax_proto::search::{HistoryResponse, Scan};
+
+impl Reader<'_> {
+    pub(super) fn matches(&self, filter: &crate::Filter) -> Result<HistoryResponse, CodedError> {
+        let search = self.parsed_search()?;
+        let (repository, mut facts) = (search.repository, RepositoryFacts::default());
+        copy_facts!(repository => facts);
+        let branches = repository.branches.iter();
+        let mut heads: Vec<Head> = branches
+            .filter_map(|it| Some((it.name.clone(), self.object_id(&it.commit)?)))
+            .collect();
+        heads.retain(|(_, id)| self.repo.has_object(id));
+        let head =
+            ax_ingest_git::source::head_commit(self.repo).or(heads.first().map(|(_, id)| *id));
+        let mut reader =
+            CommitReader::new((self.repo, &self.graph), self.registration, filter, head)?;
+        let commits = if self.request.commit.is_empty() {
+            let newest =
+                ax_history::newest_commits(&self.graph, &heads, self.request.limit as usize)?;
+            newest.into_iter().map(|(branch, id)| (vec![branch], id)).collect()
+        } else {
+            vec![(self.request.heads.clone(), self.commit(&self.request.commit)?)]
+        };
+        let max_lines_per_file =
+            search.request.options.unwrap_or_default().max_lines_per_file as usize;
+        let (options, stop) =
+            (SearchOptions { max_lines_per_file, ..Default::default() }, Stop::at(self.deadline));
+        let failed = |error: EngineError| lacks(&error.to_string());
+        let mut matcher = CommitMatcher::new(&search.query, options, &stop).map_err(failed)?;
+        let mut scan = Scan::default();
+        for (branches, id) in commits {
+            let found = reader.header(id, branches).and_then(|header| {
+                let changes = reader.changes(id, Merges::OwnChanges)?;
+                let source = CommitSource {
+                    repo: &repository.name,
+                    facts,
+                    default_branch: &repository.default_branch,
+                    id: &id.to_string(),
+                };
+                matcher.find(source, &header, changes.parts.iter().map(Ok)).map_err(failed)
+            });
+            if stop.is_due() {
+                break;
+            }
+            scan.files.extend(found?);
+            scan.num_candidates += 1;
+        }
+        Ok(HistoryResponse { scan: Some(scan), ..Default::default() })
+    }
+}

@@ -1,0 +1,43 @@
+//! Lets the repositories with waiting commits take turns, one at a time and after all other work.
+
+use super::IngestService;
+use std::collections::VecDeque;
+
+#[derive(Default)]
+pub(super) struct HistoryBacklog {
+    waiting: VecDeque<String>,
+    /// The repository whose turn is running.
+    pub running: Option<String>,
+}
+
+impl IngestService {
+    /// Queues a repository if it has waiting commits.
+    pub(super) fn note_waiting_commits(&mut self, name: &str) {
+        if self.has_waiting_commits(name) && !self.history.waiting.iter().any(|known| known == name)
+        {
+            self.history.waiting.push_back(name.to_owned());
+        }
+    }
+
+    /// Starts the next turn. A repository that is busy is queued again when its step ends.
+    pub(super) fn continue_history(&mut self) {
+        while self.history.running.is_none()
+            && let Some(name) = self.history.waiting.pop_front()
+        {
+            if !self.has_waiting_commits(&name) {
+                continue;
+            }
+            if !self.scheduler.borrow(&name) {
+                return self.history.waiting.push_back(name);
+            }
+            self.history.running = Some(name.clone());
+            self.start(&name);
+        }
+    }
+
+    fn has_waiting_commits(&self, name: &str) -> bool {
+        let slot = self.slots.get(name).filter(|slot| !slot.failed && slot.discard.is_none());
+        slot.and_then(|slot| slot.worker.as_ref())
+            .is_some_and(|worker| worker.has_waiting_commits())
+    }
+}
