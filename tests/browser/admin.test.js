@@ -309,7 +309,7 @@ visit("a reader has no link to the pages, and each page names the missing role",
   for (const path of await (everyPage ??= prepareEveryPage())) {
     assert.equal(await open(path), 403, path);
     assert.match(await page.textContent("[role=alert]"), /AX-A017 this requires the role `(operator|admin)`/, path);
-    assert.deepEqual(await texts("header nav a"), ["Manual", "reader"]);
+    assert.deepEqual(await texts("header nav a"), ["Monitors", "Manual", "reader"]);
   }
   assert.deepEqual(await violations(page), []);
 });
