@@ -17,6 +17,19 @@ pub fn changed_lines(old: &[u8], new: &[u8]) -> FileChange {
     lines.into()
 }
 
+/// Compares two blobs, but returns the lines of their `converted` texts, which have the same numbers.
+pub fn changed_converted_lines(blobs: [&[u8]; 2], converted: [&[u8]; 2]) -> FileChange {
+    let [old, new] = converted.map(|text| text.lines_with_terminator().collect::<Vec<_>>());
+    let mut lines = Lines::default();
+    for &[first, num_lines, _] in changed_lines(blobs[0], blobs[1]).runs.as_chunks().0 {
+        let side = if first % 2 == 1 { &old } else { &new };
+        for start in (first..).step_by(2).take(num_lines as usize) {
+            lines.push(start, side.get(start as usize / 2 - 1).copied().unwrap_or_default());
+        }
+    }
+    lines.into()
+}
+
 /// Returns the lines that a merge itself added or removed, for example to resolve a conflict or by
 /// discarding one side. `first` is the text in its first parent. `others` has the text in each other
 /// parent, and in that parent's merge base with the first.

@@ -21,7 +21,7 @@ mod totals;
 
 pub use blame::blame;
 pub use branch_moves::{Head, MovedCommit, moved_commits, newest_commits};
-pub use changed_lines::{changed_lines, merge_lines};
+pub use changed_lines::{changed_converted_lines, changed_lines, merge_lines};
 pub use changes::{Change, Entry, changes, compare_trees};
 pub use commits::{Describer, subject};
 pub use delta_cache::add_delta_cache;

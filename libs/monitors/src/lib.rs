@@ -7,6 +7,7 @@
 mod feed;
 mod notice;
 mod queue;
+mod schedule;
 mod sender;
 mod settings;
 mod signature;

@@ -4,7 +4,7 @@
 //! compare-and-set, so another node takes over if it dies. An event leaves the queue only after it
 //! is in the log.
 
-use crate::{Notice, redacted_address, sender::TIMEOUT};
+use crate::{Notice, redacted_address, schedule::Schedule, sender::TIMEOUT};
 use async_trait::async_trait;
 use ax_cluster::{
     Cluster, PutOutcome, Record, Table,
@@ -13,8 +13,8 @@ use ax_cluster::{
 };
 use ax_model::{CodedError, ContentHash, now_ms};
 use futures::{StreamExt, future::join_all, stream::FuturesUnordered};
-use std::{collections::BTreeMap, time::Duration};
-use tokio::time::{sleep, timeout};
+use std::time::Duration;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 /// The length of a claim. It exceeds the time to prepare a notice (3 s) and to send it (10 s).
 const CLAIM_MS: i64 = 15_000;
@@ -24,9 +24,9 @@ const MAX_DELAY_MS: i64 = 900_000;
 const MAX_ATTEMPTS: u32 = 105;
 /// How long to wait for a missing monitor or permission, which a coordinator may be restoring.
 const GRACE_MS: i64 = 600_000;
-const MAX_RUNNING: usize = 64;
-/// This limit stops a monitor with a slow target from delaying the others.
-const MAX_RUNNING_PER_MONITOR: usize = 4;
+/// The minimum time between scans of the queue, for each event in it. Scans therefore take a constant
+/// share of a core, however long the queue is.
+const PAUSE_PER_EVENT: Duration = Duration::from_micros(50);
 const POLL: Duration = Duration::from_secs(1);
 
 /// The steps of a delivery that depend on the query node and on the network.
@@ -47,33 +47,34 @@ pub async fn deliver_events(
     courier: impl Courier,
 ) {
     let (cluster, courier) = (&cluster, &courier as &dyn Courier);
-    let (mut attempts, mut running) = (FuturesUnordered::new(), BTreeMap::<String, String>::new());
+    let (mut attempts, mut schedule) = (FuturesUnordered::new(), Schedule::default());
+    let (mut earliest_scan, mut next_scan) = (Instant::now(), Some(Instant::now()));
     loop {
-        let (rows, now_ms) = (queue.rows(), now_ms());
-        let mut events: Vec<_> = rows.values().filter_map(|queued| queued.event.as_ref()).collect();
-        let oldest_ms = events.iter().map(|event| event.at_ms).min().unwrap_or(now_ms);
-        metrics::gauge!("ax_query_monitor_queue_age_seconds")
-            .set((now_ms - oldest_ms) as f64 / 1000.0);
-        events.retain(|event| event.due_at_ms <= now_ms);
-        events.sort_by_key(|event| (event.due_at_ms, event.at_ms));
-        for event in events {
-            if running.len() >= MAX_RUNNING {
-                break;
-            }
-            let num_running = running.values().filter(|monitor| **monitor == event.monitor).count();
-            if num_running < MAX_RUNNING_PER_MONITOR
-                && running.insert(event.id(), event.monitor.clone()).is_none()
-            {
-                attempts.push(attempt(cluster, courier, event.id()));
-            }
+        if next_scan.is_some_and(|at| at <= Instant::now()) {
+            let num_events = scan(&queue, &mut schedule);
+            earliest_scan = Instant::now() + PAUSE_PER_EVENT * num_events;
+            next_scan = (num_events > 0).then(|| earliest_scan.max(Instant::now() + POLL));
+        }
+        while let Some(id) = schedule.start_next() {
+            attempts.push(attempt(cluster, courier, id));
         }
         tokio::select! {
             biased;
-            Some(id) = attempts.next() => drop(running.remove(&id)),
-            () = queue.changed() => {}
-            () = sleep(POLL), if !rows.is_empty() => {}
+            Some(id) = attempts.next() => schedule.finish(&id),
+            () = queue.changed() => next_scan = Some(earliest_scan),
+            () = sleep_until(next_scan.unwrap_or(earliest_scan)), if next_scan.is_some() => {}
         }
     }
+}
+
+/// Schedules the due events, and returns the length of the queue.
+fn scan(queue: &Table<QueuedEvent>, schedule: &mut Schedule) -> u32 {
+    let (rows, now_ms) = (queue.rows(), now_ms());
+    let events = rows.values().filter_map(|queued| queued.event.as_ref());
+    let oldest_ms = events.clone().map(|event| event.at_ms).min().unwrap_or(now_ms);
+    metrics::gauge!("ax_query_monitor_queue_age_seconds").set((now_ms - oldest_ms) as f64 / 1000.0);
+    schedule.refill(events.filter(|event| event.due_at_ms <= now_ms).collect());
+    rows.len() as u32
 }
 
 /// Makes one attempt for the event with the key `id`, and returns the key.

@@ -50,6 +50,13 @@ pub struct RevisionFilter {
     pub is_certain: bool,
 }
 
+impl RevisionFilter {
+    /// Returns the revision to look up.
+    pub fn name(&self) -> String {
+        anchored_name(&self.matcher).unwrap_or_else(|| self.matcher.source().to_owned())
+    }
+}
+
 impl Query {
     /// Returns the filter that may name a revision. It must be the only branch filter, and must apply
     /// to the whole query.
@@ -62,8 +69,9 @@ impl Query {
             self.atoms().into_iter().filter_map(|(atom, _)| branch_filter(atom)).collect();
         let is_certain = filters.iter().any(|filter| filter.is_revision());
         if let [matcher] = filters[..]
-            && self.shape.history.is_none()
-            && (is_certain || is_plain_name(matcher))
+            && (is_certain
+                || is_plain_name(matcher)
+                || self.shape.history.is_some() && anchored_name(matcher).is_some())
             && self.conjuncts().iter().any(is_branch_filter)
         {
             return Ok(Some(RevisionFilter { matcher: matcher.clone(), is_certain }));
@@ -151,6 +159,14 @@ fn is_plain_name(matcher: &Matcher) -> bool {
 fn is_name(text: &str) -> bool {
     text.starts_with(|c: char| c.is_alphanumeric() || matches!(c, '_' | '@'))
         && text.chars().all(|c| c.is_alphanumeric() || "._-/+@".contains(c))
+}
+
+/// Returns the name in a filter of the form `^NAME$`.
+fn anchored_name(matcher: &Matcher) -> Option<String> {
+    let escaped = matcher.source().strip_prefix('^')?.strip_suffix('$')?;
+    let name = escaped.replace('\\', "");
+    let is_literal = escaped == regex_syntax::escape(&name) || !escaped.contains(['\\', '+']);
+    (is_literal && name.len() <= MAX_BYTES && is_name(&name)).then_some(name)
 }
 
 fn is_branch_filter(expr: &Expr) -> bool {

@@ -58,9 +58,6 @@ pub(super) fn conflict(term: &RawExpr, span: Range<usize>) -> Option<QueryError>
         RawAtom::Size(_) => "size:",
         RawAtom::Owner(_) => "owner:",
         RawAtom::Label(_) => "a tag or field from an analyser",
-        RawAtom::Branch(value) if value.syntax == MatcherSyntax::Revision => {
-            "a revision other than an indexed branch"
-        }
         _ => return None,
     };
     Some(unavailable(what, span))

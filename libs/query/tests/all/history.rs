@@ -32,7 +32,6 @@ fn history_queries_print_in_a_form_that_parses_to_the_same_query() {
 fn errors_point_at_the_term_that_history_does_not_support() {
     for (typed, marked) in [
         ("sym:x type:diff", "sym:x"),
-        ("type:diff x rev:main~1", "rev:main~1"),
         ("type:commit x sort:path", "sort:path"),
         ("after:soon type:diff", "soon"),
         ("type:commit x select:commit.diff.added", "select:commit.diff.added"),

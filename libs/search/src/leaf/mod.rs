@@ -156,7 +156,7 @@ impl Leaf {
                 let _permit = permit;
                 if let Some((commits, masks, readable)) = history {
                     let (outcome, _) = masks.within(&commits, &readable, |it| {
-                        it.search_history(&query, &options, stop)
+                        it.search_history_within(&query, &options, scope.as_ref(), stop)
                     })?;
                     return Ok(convert::history_reply(outcome, shard));
                 }

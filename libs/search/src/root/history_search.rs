@@ -22,7 +22,7 @@ impl Root {
     }
 
     /// Explains which of the selected repositories have no history index, or only a limited one.
-    pub(super) fn about_history(&self, query: &Query, is_empty: bool) -> Vec<Advice> {
+    pub(super) fn about_history(&self, query: &Query) -> Vec<Advice> {
         let all = self.history_indexes(query);
         let names_with = |is_wanted: fn(Option<&HistoryIndexBody>) -> bool| {
             let mut names = all.iter().filter(|(_, index)| is_wanted(index.as_ref()));
@@ -35,13 +35,17 @@ impl Root {
         let is_limited = |index: Option<&HistoryIndexBody>| {
             index.is_some_and(|it| it.depth.parse() != Ok(HistoryDepth::ALL))
         };
-        let has_branch = query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Branch(_)));
+        let has_branch_pattern = query.revision().is_ok_and(|named| named.is_none())
+            && query
+                .atoms()
+                .iter()
+                .any(|(atom, _)| matches!(atom, Atom::Branch(it) if !it.is_head()));
         let notes = [
             names_with(|index| index.is_none()).map(|names| format!("History is not indexed for {names}. To index it, run `ax repos add SOURCE --history all`.")),
             names_with(|index| index.is_some_and(|it| it.complete && !it.failure.is_empty())).map(|names| format!("History is not available for {names}. `ax repos show` gives the reason.")),
             names_with(is_limited).map(|names| format!("Only recent commits are indexed for {names}.")),
             names_with(|index| index.is_some_and(|it| it.num_incomplete > 0)).map(|names| format!("Some oversized or unreadable changes are not indexed for {names}.")),
-            (is_empty && has_branch).then(|| "In a history search, branch: and rev: select indexed branches. A commit on the default branch belongs only to that branch.".to_owned()),
+            has_branch_pattern.then(|| "With a pattern or several branch filters, commits on the default branch belong only to that branch. Name one branch to search its whole history.".to_owned()),
         ];
         notes.into_iter().flatten().map(|text| Advice { text, query: String::new() }).collect()
     }

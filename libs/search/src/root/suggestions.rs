@@ -45,7 +45,7 @@ impl Root {
             },
         ));
         if resolved.query.shape.history.is_some() {
-            advice.extend(self.about_history(&resolved.query, is_empty));
+            advice.extend(self.about_history(&resolved.query));
             return Summary { advice, ..summary };
         }
         if is_empty {

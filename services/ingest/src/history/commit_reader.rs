@@ -32,13 +32,14 @@ pub(crate) fn unlimited_graph(repo: &Repository) -> Graph<'_> {
     Graph::new(repo, Instant::now() + Duration::from_secs(86_400))
 }
 
-/// The changes to read from a merge commit.
+/// The rules by which a commit is compared with its parents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Merges {
-    /// None, as in `git log -p`.
-    Skip,
-    /// The changes that an automatic merge would not have made.
-    OwnChanges,
+pub(crate) enum Comparison {
+    /// As in `git log -p`: a merge has no changes, and a new line ending changes a line.
+    LikeGit,
+    /// By the effect on searches: a merge has the changes that an automatic merge would not have
+    /// made, and line endings are ignored.
+    Effective,
 }
 
 /// The changed lines of a commit.
@@ -87,8 +88,8 @@ impl<'a> CommitReader<'a> {
         })
     }
 
-    pub fn changes(&mut self, id: ObjectId, merges: Merges) -> Result<Changes, CodedError> {
-        let files = match self.changed_files(id, merges) {
+    pub fn changes(&mut self, id: ObjectId, rules: Comparison) -> Result<Changes, CodedError> {
+        let files = match self.changed_files(id, rules) {
             Err(HistoryError::Missing(_) | HistoryError::TooLarge(_)) => {
                 return Ok(Changes { parts: Vec::new(), is_incomplete: true });
             }
@@ -100,7 +101,7 @@ impl<'a> CommitReader<'a> {
             if num_bytes > MAX_COMMIT_BYTES {
                 return Ok(Changes { is_incomplete: true, ..all });
             }
-            let Ok(file) = self.compare(&change, &others) else {
+            let Ok(file) = self.compare(&change, &others, rules) else {
                 self.filter.require_ready()?;
                 all.is_incomplete = true;
                 continue;
@@ -128,9 +129,9 @@ impl<'a> CommitReader<'a> {
     fn changed_files(
         &self,
         id: ObjectId,
-        merges: Merges,
+        rules: Comparison,
     ) -> Result<Vec<(Change, OtherVersions)>, HistoryError> {
-        if merges == Merges::Skip && self.graph.parents(id)?.len() > 1 {
+        if rules == Comparison::LikeGit && self.graph.parents(id)?.len() > 1 {
             return Ok(Vec::new());
         }
         ax_history::own_changes(self.graph, id)
@@ -141,6 +142,7 @@ impl<'a> CommitReader<'a> {
         &mut self,
         change: &Change,
         others: &OtherVersions,
+        rules: Comparison,
     ) -> Result<Option<FileChange>, CodedError> {
         let all = [&change.old, &change.new].into_iter().chain(others.as_flattened());
         let versions: Vec<_> =
@@ -157,6 +159,12 @@ impl<'a> CommitReader<'a> {
         let others: Vec<&[u8]> = others.iter().map(|other| &other.text[..]).collect();
         let lines = if texts.iter().any(|it| it.text.is_empty() && it.num_bytes > 0) {
             FileChange::default() // a version is binary, too large, or excluded by a filter
+        } else if rules == Comparison::LikeGit
+            && (old.is_converted || new.is_converted)
+            && let Some(before) = versions[0].and_then(|it| self.texts.unconverted(old, it.id))
+            && let Some(after) = versions[1].and_then(|it| self.texts.unconverted(new, it.id))
+        {
+            ax_history::changed_converted_lines([&before, &after], [&old.text, &new.text])
         } else if others.is_empty() {
             ax_history::changed_lines(&old.text, &new.text)
         } else {

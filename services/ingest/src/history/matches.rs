@@ -1,6 +1,6 @@
 //! Matches a monitor's query against commits that are read from git, for previews and messages.
 
-use super::{CommitReader, Merges, Reader, lacks};
+use super::{CommitReader, Comparison, Reader, lacks};
 use ax_engine::{CommitMatcher, CommitSource, EngineError, SearchOptions, Stop};
 use ax_history::Head;
 use ax_model::{CodedError, RepositoryFacts, copy_facts};
@@ -36,7 +36,7 @@ impl Reader<'_> {
         let mut scan = Scan::default();
         for (branches, id) in commits {
             let found = reader.header(id, branches).and_then(|header| {
-                let changes = reader.changes(id, Merges::OwnChanges)?;
+                let changes = reader.changes(id, Comparison::Effective)?;
                 let source = CommitSource {
                     repo: &repository.name,
                     facts,

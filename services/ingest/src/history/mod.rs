@@ -5,6 +5,7 @@
 //! IDs, so that users cannot reach unindexed branches by name or by guessing. Objects dropped by a
 //! force push are not served, even though git still stores them.
 
+mod ancestry;
 mod commit_reader;
 mod describe;
 mod diff;
@@ -16,7 +17,7 @@ mod search;
 mod text;
 mod trend;
 
-pub(crate) use commit_reader::{CommitReader, Merges, unlimited_graph};
+pub(crate) use commit_reader::{CommitReader, Comparison, unlimited_graph};
 pub(crate) use reachable::find_path;
 
 use crate::Filter;

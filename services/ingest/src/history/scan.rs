@@ -49,6 +49,9 @@ struct Base<'r> {
 impl Reader<'_> {
     pub(super) fn scan(&self) -> Result<HistoryResponse, CodedError> {
         let (commit, parsed) = (self.commit(&self.request.commit)?, self.parsed_search()?);
+        if parsed.query.shape.history.is_some() {
+            return self.ancestry(parsed.repository, commit);
+        }
         let (cursor, mut searcher) = (self.cursor()?, Searcher::new(self, &parsed, commit)?);
         let (base, differences) = self.choose_base(&parsed, &searcher, commit, cursor)?;
         let committed_at_ms = self.graph.time(commit)?.saturating_mul(1000);
@@ -62,6 +65,7 @@ impl Reader<'_> {
                 repo: self.request.repo.clone(),
                 branch: base.branch.name.clone(),
                 changed_paths: differences.paths(),
+                excluded_commits: Vec::new(),
             });
         }
         let next = (done < differences.files.len())

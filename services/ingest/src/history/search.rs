@@ -117,7 +117,7 @@ impl<'a> Searcher<'a> {
         if file.mode.is_link() {
             content = Searchable::default();
         }
-        let Searchable { text, num_bytes, notebook_language } = content;
+        let Searchable { text, num_bytes, notebook_language, .. } = content;
         self.num_read += 1;
         self.num_bytes_read += text.len() as u64;
         let file = UnindexedFile { path: &path, text: &text, num_bytes, notebook_language };

@@ -24,6 +24,10 @@ pub(super) struct Searchable {
     /// The size of the text, or of the blob if there is no text.
     pub num_bytes: u64,
     pub notebook_language: &'static str,
+    /// Whether the line endings or the encoding were converted.
+    pub is_converted: bool,
+    /// Whether a filter or the conversion of a notebook changed the text.
+    pub is_rewritten: bool,
 }
 
 /// The only source of file content in a history response.
@@ -65,14 +69,34 @@ impl<'a> Texts<'a> {
         let data = self.repo.find_blob(blob).map_err(missing)?.take_data();
         let Ok(text) = content::classify(data, None) else { return without_text };
         let (text, notebook_language) = notebook::convert(path.as_bytes(), text);
+        let (decoded, is_recoded) = (text.bytes.clone(), !text.encoding.is_empty());
         let filtered = self.filter.apply_to(&self.registration.name, path, text.bytes);
         match filtered.map_err(|error| lacks(&error.message))? {
             Ok(text) => {
-                Ok(Some(Searchable { num_bytes: text.len() as u64, text, notebook_language }))
+                let is_converted = is_recoded || decoded.len() as u64 != num_bytes;
+                let is_rewritten = !notebook_language.is_empty()
+                    || text.as_ptr_range() != decoded.as_ptr_range() && text != decoded;
+                Ok(Some(Searchable {
+                    num_bytes: text.len() as u64,
+                    text,
+                    notebook_language,
+                    is_converted,
+                    is_rewritten,
+                }))
             }
             Err(SkipReason::FilterFailed) => Err(lacks(&format!("a filter failed on `{path}`"))),
             Err(_) => without_text,
         }
+    }
+
+    /// Returns the blob that `file` was converted from, if both have the same lines.
+    pub fn unconverted(&self, file: &Searchable, blob: ObjectId) -> Option<Bytes> {
+        if file.is_rewritten {
+            return None;
+        }
+        let data = self.repo.find_blob(blob).ok()?.take_data();
+        let num_lines = |text: &[u8]| gix::bstr::ByteSlice::lines_with_terminator(text).count();
+        (!data.contains(&0) && num_lines(&data) == num_lines(&file.text)).then(|| data.into())
     }
 
     /// Returns a number that changes whenever the output of the filters can change.

@@ -1,7 +1,7 @@
 //! Finds the events of one push. All functions block.
 
 use super::{ActiveMonitors, Push, catalogue::ParsedMonitor, short_id};
-use crate::history::{CommitReader, Merges, unlimited_graph};
+use crate::history::{CommitReader, Comparison, unlimited_graph};
 use ax_cluster::monitors::{Event, derive_id};
 use ax_engine::{CommitMatcher, CommitSource, SearchOptions, Stop, Trigrams};
 use ax_history::{Graph, MovedCommit};
@@ -51,7 +51,7 @@ fn check_commits(push: &Push, watches: &mut [Watch<'_>]) -> Result<(), CodedErro
         let MovedCommit { id, before, after, .. } = moved;
         let (branches, earlier) = if is_dropped { (before, Vec::new()) } else { (after, before) };
         let (header, mut changes) =
-            (reader.header(id, branches)?, reader.changes(id, Merges::OwnChanges)?);
+            (reader.header(id, branches)?, reader.changes(id, Comparison::Effective)?);
         if is_dropped {
             reverse(&mut changes.parts);
         }

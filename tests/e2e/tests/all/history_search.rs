@@ -31,7 +31,13 @@ async fn history(folder: &Path) -> GitRepo {
             at..at + usize::from(step > 20),
             [format!("{a}({step})\n"), format!("  {step} {b}\n")],
         );
-        repo.write(path, lines.concat()).unwrap();
+        let (mark, ending) = match step {
+            30 | 34 => ("", "\r\n"),
+            41 => ("\u{feff}", "\n"),
+            _ => ("", "\n"),
+        };
+        repo.write(path, format!("{mark}first line\n{}", lines.concat().replace('\n', ending)))
+            .unwrap();
         repo.write("image.bin", format!("\0\0\x01{c}")).unwrap();
         if step % 10 == 9 {
             repo.git(&["checkout", "-qB", "side"]).await.unwrap();
@@ -97,7 +103,7 @@ async fn searches_find_the_same_commits_as_git_log() {
     for word in WORDS {
         for (query, log) in [
             ("type:diff W", "-GW"),
-            ("type:diff /^W\\([0-9]+\\)$/", "-G^W\\([0-9]+\\)$"),
+            ("type:diff /^W\\([0-9]+\\)$/", "-G^W\\([0-9]+\\)\r?$"),
             ("type:commit W", "--grep=W"),
             (
                 "type:diff W author:^Ann$ after:2024-01-20",
@@ -118,6 +124,18 @@ async fn searches_find_the_same_commits_as_git_log() {
         }
     }
     assert!(num_found > 500, "{num_found}");
+    compare(api, repo, "type:diff first", "-Gfirst").await.unwrap();
+    repo.git(&["tag", "v1", "main~20"]).await.unwrap();
+    for revision in ["v1", "refs/tags/v1", "main~7"] {
+        compare(
+            api,
+            repo,
+            &format!("type:diff /[a-f]/ rev:{revision}"),
+            &format!("-G[a-f] {revision}"),
+        )
+        .await
+        .unwrap();
+    }
 
     for text in ["one\nold_name\nthree\n", "zero\none\nnew_name\nthree\n"] {
         repo.write("notes", text).unwrap();
@@ -176,7 +194,10 @@ async fn the_index_follows_branches_force_pushes_and_settings() {
     repo.write("key.env", "hunter2\n").unwrap();
     repo.commit("oops").await.unwrap();
     repo.checkout("main").await.unwrap();
-    agrees("type:commit branch:topic", "main..topic").await;
+    agrees("type:commit branch:topic", "topic").await;
+    agrees("type:commit branch:^topic$", "topic").await;
+    agrees("type:commit branch:topic -branch:HEAD", "main..topic").await;
+    agrees("type:commit rev:topic~1", "topic~1").await;
     repo.git(&["merge", "topic"]).await.unwrap();
     agrees("type:commit branch:main", "main").await;
 

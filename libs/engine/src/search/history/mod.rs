@@ -20,7 +20,7 @@ use crate::{
 use ax_model::HISTORY_PREFIX;
 use ax_proto::{
     changes::{CommitHeader, DiffPart},
-    search::FileMatch,
+    search::{FileMatch, FileScope},
 };
 use ax_query::{HistoryScope, Query};
 use bytes::Bytes;
@@ -57,6 +57,17 @@ impl Snapshot {
         options: &SearchOptions,
         stop: &Stop,
     ) -> Result<HistoryOutcome> {
+        self.search_history_within(query, options, None, stop)
+    }
+
+    /// Searches only the repositories in `scope`, without the commits that it excludes.
+    pub fn search_history_within(
+        &self,
+        query: &Query,
+        options: &SearchOptions,
+        scope: Option<&FileScope>,
+        stop: &Stop,
+    ) -> Result<HistoryOutcome> {
         let (_active, begun) = (SEARCHES.enter(), Instant::now());
         let mut options = options.clone();
         if options.group_by.is_some() {
@@ -65,7 +76,8 @@ impl Snapshot {
         let mut matcher = CommitMatcher::new(query, options.clone(), stop)?;
         let chosen = self.parts.iter().map(|part| candidates::choose(&matcher, part, stop));
         let chosen: Vec<BitSet> = chosen.collect::<Result<_>>()?;
-        let all = self.newest_first(&chosen);
+        let mut all = self.newest_first(&chosen);
+        all.retain(|candidate| scope.is_none_or(|scope| candidate.is_within(scope)));
         let (mut page, mut turn, num_bytes) = (Page::default(), None, Cell::new(0));
         let mut timed_out = stop.is_due();
         for (number, candidate) in all.iter().enumerate() {
@@ -117,6 +129,16 @@ fn take_turn(turn: &mut Option<Turn<'static>>, stop: &Stop) -> bool {
 }
 
 impl Candidate<'_> {
+    fn is_within(&self, scope: &FileScope) -> bool {
+        let segment = &self.part.segment;
+        let repo = segment.docs.repo(segment.keys.docs(self.key).start);
+        let repo = &segment.docs.strings.repos[repo as usize];
+        let id = segment.keys.path(self.key).get(HISTORY_PREFIX.len()..).unwrap_or_default();
+        scope.branches.iter().find(|it| it.repo == *repo).is_some_and(|found| {
+            found.excluded_commits.binary_search_by(|it| it.as_bytes().cmp(id)).is_err()
+        })
+    }
+
     fn request(&self) {
         let docs = self.part.segment.keys.docs(self.key);
         let header = docs.start;

@@ -4,6 +4,8 @@
 //! 2. Ingest compares the commit with an indexed branch, and scans the files that differ.
 //! 3. The shards search that branch, without the differing files.
 //!
+//! In a history search, ingest instead lists the indexed commits that the revision does not contain.
+//!
 //! Scanned files have no score, so the results are sorted by path unless the query has `sort:`.
 
 mod scan;
@@ -60,7 +62,8 @@ impl Root {
     ) -> Result<Attempt, CodedError> {
         // A shard that did not respond may have the branch.
         let is_decided = indexed.is_some_and(|summary| {
-            summary.num_files > 0 || summary.shards.len() < self.sharding().shards as usize
+            summary.num_files > 0 && resolved.query.shape.history.is_none()
+                || summary.shards.len() < self.sharding().shards as usize
         });
         match resolved.revision.as_deref().filter(|_| !is_decided) {
             Some(filter) => self.search_revision(resolved, filter, reservation).await,
@@ -83,7 +86,9 @@ impl Root {
                 Ok(targets) => targets,
                 Err(note) => return Ok(Attempt::NoRevision(note)),
             };
-            check_filters(&rest)?;
+            if rest.shape.history.is_none() {
+                check_filters(&rest)?;
+            }
             let search = without_revision(resolved, rest);
             let scanned = self.scan_targets(&search, &targets, reservation).await;
             let indexed = self.gather_files(&index_search(&search, &scanned), reservation).await?;
@@ -124,6 +129,7 @@ impl Root {
         }
         summary.partial = !summary.missing.is_empty();
         summary.advice.push(Advice { text: targets.describe(), query: String::new() });
+        summary.advice.extend(self.about_history(&search.query));
         SearchResponse { files, summary: Some(summary) }
     }
 }
@@ -134,7 +140,9 @@ fn encoded_size(files: &[FileMatch]) -> usize {
 
 /// Returns the search for `rest`, which is the query without its revision.
 fn without_revision(resolved: &ResolvedSearch, mut rest: Query) -> ResolvedSearch {
-    if rest.shape.sort == Sort::Relevance {
+    if rest.shape.history.is_some() {
+        rest.shape.sort = Sort::Recency;
+    } else if rest.shape.sort == Sort::Relevance {
         rest.shape.sort = Sort::Path;
     }
     rest.shape.count = None; // the options already have it
@@ -164,6 +172,9 @@ fn index_search(search: &ResolvedSearch, scanned: &Scanned) -> ResolvedSearch {
 
 /// Marks a file as part of the searched commit, whether it came from the index or from git.
 fn label(file: &mut FileMatch, targets: &Targets, is_packed: bool) {
+    if file.history.is_some() {
+        return;
+    }
     targets.commit_in(&file.repo).clone_into(&mut file.commit);
     file.branches.clear();
     file.score = 0.0;

@@ -50,7 +50,7 @@ impl Root {
             Err(_) if !filter.is_certain => return Ok(Err(None)),
             all => all?,
         };
-        let revision = filter.matcher.source();
+        let revision = &filter.name();
         let has_branch = |repo: &Repository| {
             let mut names = repo.branches.iter().map(|branch| branch.name.as_str());
             let is_left_out = repo.branches_left_out.iter().any(|name| name == revision);
@@ -59,7 +59,19 @@ impl Root {
                     || names
                         .any(|name| matches_branch(&filter.matcher, name, &repo.default_branch)))
         };
-        if all.repositories.iter().any(has_branch) {
+        // The history index knows the commits of the default branch, but not which of them another
+        // branch shares.
+        let needs_ancestors = |repo: &Repository| {
+            rest.shape.history.is_some()
+                && may_search(&rest.expr, &repo.name)
+                && repo.default_branch != *revision
+                && repo.branches.iter().any(|it| {
+                    it.name.trim_start_matches("refs/tags/")
+                        == revision.trim_start_matches("refs/tags/")
+                })
+        };
+        if all.repositories.iter().any(has_branch) && !all.repositories.iter().any(needs_ancestors)
+        {
             return Ok(Err(None));
         }
         let limit = if filter.is_certain { Duration::MAX } else { UNCERTAIN_TIME };

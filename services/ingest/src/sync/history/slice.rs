@@ -4,7 +4,7 @@ use super::{Backlog, Failure, turn::open};
 use crate::{
     IngestConfig, IngestError,
     emit::{Appender, Budget, Outgoing, RecordMaker},
-    history::{CommitReader, Merges, unlimited_graph},
+    history::{CommitReader, Comparison, unlimited_graph},
     monitors::parse_heads,
     ports::BlobSink,
 };
@@ -62,7 +62,8 @@ impl Slice {
             let mut documents = Vec::new();
             if !commit.after.is_empty() {
                 let header = reader.header(commit.id, commit.after).map_err(Failure::History)?;
-                let changes = reader.changes(commit.id, Merges::Skip).map_err(Failure::History)?;
+                let changes =
+                    reader.changes(commit.id, Comparison::LikeGit).map_err(Failure::History)?;
                 backlog.state.num_incomplete +=
                     u64::from(changes.is_incomplete && commit.before.is_empty());
                 documents.push(header.encode_to_vec());
