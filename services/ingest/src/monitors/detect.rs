@@ -47,7 +47,13 @@ fn check_commits(push: &Push, watches: &mut [Watch<'_>]) -> Result<(), CodedErro
         let gap = format!("{name} was rewritten, and git no longer has its earlier commits");
         watches.iter_mut().for_each(|watch| watch.gap = Some(gap.clone()));
     }
-    for (moved, is_dropped) in pushed_commits(push, &repo, &graph)? {
+    let mut commits = pushed_commits(push, &repo, &graph)?;
+    let mut atoms = watches.iter().flat_map(|watch| watch.monitor.query.atoms());
+    if atoms.any(|(atom, _)| matches!(atom, ax_query::Atom::Branch(it) if !it.is_head())) {
+        let inherited = inherited_commits(push, &repo, &graph, &commits)?;
+        commits.extend(inherited.into_iter().map(|commit| (commit, false)));
+    }
+    for (moved, is_dropped) in commits {
         let MovedCommit { id, before, after, .. } = moved;
         let (branches, earlier) = if is_dropped { (before, Vec::new()) } else { (after, before) };
         let (header, mut changes) =
@@ -100,6 +106,41 @@ fn pushed_commits(
         (is_dropped || has_new_branch).then_some((commit, is_dropped))
     });
     Ok(pushed.collect())
+}
+
+/// Returns the default branch's commits that the push merged into other existing branches. `pushed`
+/// lists them only for the default branch, if at all.
+fn inherited_commits(
+    push: &Push,
+    repo: &Repository,
+    graph: &Graph<'_>,
+    pushed: &[(MovedCommit, bool)],
+) -> Result<Vec<MovedCommit>, CodedError> {
+    let (default, mut found) = (&push.after[0].0, std::collections::BTreeMap::new());
+    let unmerged: BTreeSet<_> =
+        pushed.iter().filter(|(it, _)| !it.after.contains(default)).map(|(it, _)| it.id).collect();
+    for new @ (name, id) in &push.after[1..] {
+        let old =
+            push.before.iter().find(|old| old.0 == *name && old.1 != *id && repo.has_object(old.1));
+        let Some(old) = old else { continue };
+        let moved =
+            ax_history::moved_commits(graph, std::slice::from_ref(old), std::slice::from_ref(new))?;
+        for commit in
+            moved.into_iter().filter(|it| it.before.is_empty() && !unmerged.contains(&it.id))
+        {
+            let on_default = MovedCommit {
+                before: vec![default.clone()],
+                after: vec![default.clone()],
+                ..commit
+            };
+            found
+                .entry((commit.time, commit.id))
+                .or_insert(on_default)
+                .after
+                .insert(0, name.clone());
+        }
+    }
+    Ok(found.into_values().collect())
 }
 
 /// Returns the commits that only appear because their branch is no longer over the limit.

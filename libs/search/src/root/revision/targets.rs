@@ -64,7 +64,9 @@ impl Root {
         let needs_ancestors = |repo: &Repository| {
             rest.shape.history.is_some()
                 && may_search(&rest.expr, &repo.name)
-                && repo.default_branch != *revision
+                && repo.branches.iter().any(|it| {
+                    it.name != repo.default_branch && filter.matcher.is_match(it.name.as_bytes())
+                })
                 && repo.branches.iter().any(|it| {
                     it.name.trim_start_matches("refs/tags/")
                         == revision.trim_start_matches("refs/tags/")
