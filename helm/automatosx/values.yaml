@@ -38,6 +38,8 @@ secrets:
   oidc: {}
   # -- `smtp_password`. Only pods that serve searches receive it
   monitors: {}
+  # -- `chat_key` and `embeddings_key`. Only pods that serve searches receive them
+  models: {}
 
 # -- Token required for write operations, such as adding repositories. With `signIn`, it also grants read access to
 # everything, and must have at least 20 characters.

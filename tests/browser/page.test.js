@@ -406,6 +406,7 @@ const EVERY_PAGE = [
   "/log?repo=shop", "/commit?repo=shop", "/compare?repo=shop&base=HEAD~", "/compare?repo=shop&base=missing",
   "/?q=type:diff+Lock", "/?q=type:commit+Begin", "/monitors", "/monitors/add", "/monitors/preview?q=Lock", "/saved",
   "/trend", "/trend?q=lock", "/trend?q=lock&since=soon", "/?q=parse_config+rev:main~0",
+  "/?q=type:question+where+is+the+config+parsed", "/?q=type:structural+$V.Lock($A)", "/ask",
   "/file?repo=shop&path=src/main.rs&q=parse&blame=true",
 ];
 

@@ -7,13 +7,13 @@
 # reports that part as skipped, and exits with 3 unless another part has failed.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit
-all=(minio seaweedfs azurite keycloak gitea terraform)
+all=(minio seaweedfs azurite keycloak gitea models review terraform)
 [ $# -gt 0 ] || set -- "${all[@]}"
 
 run_part() {
   case $1 in
     minio | seaweedfs | azurite) tests/integrations/store.sh "$1" ;;
-    keycloak | gitea) "tests/integrations/$1.sh" ;;
+    keycloak | gitea | models | review) "tests/integrations/$1.sh" ;;
     terraform) tests/kubernetes/install.sh chart && tests/terraform/terraform.sh ;;
   esac
 }

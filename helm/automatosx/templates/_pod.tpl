@@ -22,7 +22,7 @@ context and role.
   valueFrom: {secretKeyRef: { {{- include "automatosx.adminToken" $root -}} }}
 {{- end }}
 {{- end }}
-{{- $only := dict "ingest" "ingest" "oidc" "query" "monitors" "query" }}
+{{- $only := dict "ingest" "ingest" "oidc" "query" "monitors" "query" "models" "query" }}
 {{- range $section, $keys := $root.Values.secrets }}
 {{- range $key, $given := $keys }}
 {{- if and $given (has $role (list (get $only $section | default $role) "standalone")) }}

@@ -44,6 +44,14 @@ impl Readable {
         Self { epoch, ..self }
     }
 
+    /// Returns the set of those `names` that are in this set.
+    pub fn narrowed<'a>(&self, names: impl Iterator<Item = &'a str>) -> Self {
+        let mut ids: Vec<Id> = names.filter(|name| self.has(name)).map(hash_name).collect();
+        ids.sort_unstable();
+        ids.dedup();
+        Self::from_sorted(ids.into_flattened().into()).at(self.epoch)
+    }
+
     /// Returns the coordination store revision that the set was computed from.
     pub fn epoch(&self) -> u64 {
         self.epoch

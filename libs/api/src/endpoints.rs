@@ -5,6 +5,7 @@ use crate::{
         CallerBody, CreatedKey, GrantBody, GrantsBody, KeyBody, KeysBody, NewGrant, NewKey,
         PeopleBody, PersonBody,
     },
+    ask::AskRequest,
     cluster::{DrainBody, DrainedBody, DrainingBody, GenerationsBody, RebuildsBody},
     connections::{ConnectionBody, ConnectionsBody, NewConnection},
     history::{BlameBody, CommitsBody, DiffBody},
@@ -16,6 +17,8 @@ use crate::{
         DefinitionsBody, HoverBody, ImplementationsBody, OutlineBody, ReferencesBody, SymbolsBody,
     },
     repos::{FileTextBody, KnownRepository, ListBody, RegisterBody, SkippedBody},
+    review::ReviewBody,
+    rewrite::RewriteBody,
     scip::{ScipUploadBody, ScipUploadsBody},
     search::AnswerBody,
     sets::{NewSet, SetBody, SetDetails, SetsBody},
@@ -79,6 +82,12 @@ crate::endpoints! {
     GET_BLAME: "getBlame", Get "/api/v1/blame", () => BlameBody;
     /// Count the matches of a query at a series of dates
     GET_TREND: "getTrend", Get "/api/v1/trend", () => TrendBody;
+    /// Compute the patches that replace a pattern; nothing is pushed
+    REWRITE: "rewrite", Get "/api/v1/rewrite", () => RewriteBody;
+    /// Report the effects of a change on other repositories, tests and monitors
+    REVIEW: "review", Get "/api/v1/review", () => ReviewBody;
+    /// Stream a chat model's answer to a question, with checked citations
+    ASK: "ask", Post "/api/v1/ask", AskRequest => String;
     /// List repositories, sorted by name
     LIST_REPOSITORIES: "listRepositories", Get "/api/v1/repos", () => ListBody;
     /// Register a repository

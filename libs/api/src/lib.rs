@@ -20,6 +20,7 @@
 //!    data, add it to `services/query/tests/all/permissions/world.rs`.
 
 pub mod access;
+pub mod ask;
 pub mod cluster;
 pub mod connections;
 mod endpoint;
@@ -35,6 +36,8 @@ pub mod navigate;
 pub mod params;
 pub mod patch;
 pub mod repos;
+pub mod review;
+pub mod rewrite;
 pub mod scip;
 pub mod search;
 pub mod sets;

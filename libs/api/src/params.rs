@@ -129,6 +129,14 @@ fn bad_value(name: &str, given: &str, expected: &str) -> CodedError {
         .in_field(name)
 }
 
+/// Percent-encodes a path or the value of a parameter. Slashes are unchanged.
+pub fn encode(text: &str) -> String {
+    use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+    const RESERVED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
+    utf8_percent_encode(text, RESERVED).to_string()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

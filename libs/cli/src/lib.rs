@@ -8,6 +8,7 @@
 #[macro_use]
 extern crate ax_terminal;
 
+pub mod ask;
 pub mod cat;
 pub mod checkout;
 pub mod connections;
@@ -35,11 +36,14 @@ pub mod query_log;
 pub mod refs;
 pub mod replay;
 pub mod repos;
+pub mod review;
+pub mod rewrite;
 pub mod saved;
 pub mod scip;
 pub mod search;
 pub mod sets;
 pub mod shards;
+mod spinner;
 pub mod status;
 pub mod suggestions;
 pub mod symbols;

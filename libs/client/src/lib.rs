@@ -23,10 +23,11 @@ mod client;
 mod error;
 pub mod logins;
 mod request;
-pub mod sse;
+
 mod tolerant;
 
 pub use ax_api as api;
+pub use ax_common::sse;
 pub use client::{Client, credentials};
 pub use error::{ApiError, Refusal};
 pub use request::{Reply, Request};

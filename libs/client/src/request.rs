@@ -83,6 +83,11 @@ impl<Body: Serialize, Response: DeserializeOwned> Request<'_, Body, Response> {
             serde_json::to_value(body).map_err(|error| ApiError::Unusable(error.to_string()))?;
         Reply::from_json(self.untyped.json(body).await?)
     }
+
+    /// Sends the request with a body, and returns the response without reading it.
+    pub async fn stream_body(self, body: &Body) -> Result<reqwest::Response, ApiError> {
+        self.untyped.client.send(self.untyped.without_body()?.json(body)).await
+    }
 }
 
 impl<Response: DeserializeOwned> Request<'_, (), Response> {

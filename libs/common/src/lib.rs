@@ -5,6 +5,7 @@ mod backoff;
 pub mod dates;
 mod duration;
 mod quantity;
+pub mod sse;
 pub mod time;
 
 pub use backoff::Backoff;

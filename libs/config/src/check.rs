@@ -110,6 +110,7 @@ fn backends(config: &Config) -> Result<(), CodedError> {
     identity(config)?;
     access(config)?;
     config.monitors.validate()?;
+    config.models.validate()?;
     if let Some(key) = ax_changes::kafka::reserved_key(config.changes.kafka.keys()) {
         return Err(bad("changes.kafka", format!("`{key}` is reserved and cannot be overridden")));
     }

@@ -39,6 +39,8 @@ pub struct Config {
     pub oidc: OidcSection,
     /// The targets that monitors may use.
     pub monitors: ax_monitors::MonitorSettings,
+    /// The endpoints of embedding and chat models.
+    pub models: ax_llm::ModelSettings,
     /// An authenticating reverse proxy.
     pub proxy: ProxySection,
     /// Grants of roles and repository access, by name.

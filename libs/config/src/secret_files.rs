@@ -5,7 +5,8 @@ use ax_model::{Code, CodedError, decode_saved_text};
 
 /// Loads each secret whose `_file` setting is set.
 pub fn read(config: &mut Config) -> Result<(), CodedError> {
-    let Config { cluster, changes, coordination, store, ingest, oidc, monitors, .. } = config;
+    let Config { cluster, changes, coordination, store, ingest, oidc, monitors, models, .. } =
+        config;
     for (key, secret, file) in [
         ("cluster.admin_token", &mut cluster.admin_token, &cluster.admin_token_file),
         ("changes.password", &mut changes.password, &changes.password_file),
@@ -16,6 +17,8 @@ pub fn read(config: &mut Config) -> Result<(), CodedError> {
         ("ingest.webhook_secret", &mut ingest.webhook_secret, &ingest.webhook_secret_file),
         ("oidc.client_secret", &mut oidc.client_secret, &oidc.client_secret_file),
         ("monitors.smtp_password", &mut monitors.smtp_password, &monitors.smtp_password_file),
+        ("models.embeddings_key", &mut models.embeddings_key, &models.embeddings_key_file),
+        ("models.chat_key", &mut models.chat_key, &models.chat_key_file),
     ] {
         if file.is_empty() {
             continue;

@@ -37,9 +37,11 @@ pub use navigate::{
     Distance, FileReferences, FoundSymbols, NameAtPosition, NameClass, Nearby, Occurrence, Origin,
     PlaceQuery, ReferenceQuery, References, Symbol, SymbolName, SymbolQuery,
 };
+pub use rank::file_role::is_test_path;
 pub use search::{
     file_search::{FileSearch, UnindexedFile, UnindexedHit},
     history::{CommitMatcher, CommitPrefilter, CommitSource, HistoryOutcome, Trigrams},
+    structure::structural_pattern,
     unindexed::matching_lines,
 };
 pub use segment::{Segment, StoredText, repositories::repository_to_proto};

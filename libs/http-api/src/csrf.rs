@@ -49,6 +49,18 @@ pub fn check_form(
     Err(fault.hint("open the page at the server's IP address, use `ax`, or set up sign-in"))
 }
 
+/// Rejects a browser's request that another site caused. It protects reads that cost money.
+pub fn refuse_other_sites(headers: &HeaderMap) -> Result<(), CodedError> {
+    let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+    let is_own = match text("sec-fetch-site") {
+        Some(site) => matches!(site, "same-origin" | "none"),
+        None => text("origin").is_none_or(|origin| origin.split("://").nth(1) == text("host")),
+    };
+    let fault = CodedError::new(Code::ForeignOrigin, "other sites may not call the model")
+        .in_field("origin");
+    if is_own { Ok(()) } else { Err(fault.hint("ask from this server's own pages, or use `ax`")) }
+}
+
 fn check(method: &Method, headers: &HeaderMap) -> Result<(), CodedError> {
     if method.is_safe() {
         return Ok(());

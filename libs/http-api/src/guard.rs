@@ -58,6 +58,12 @@ impl CallerContext {
         Ok(self)
     }
 
+    /// Hides the repositories that must not be sent to a model.
+    pub(super) async fn for_models(mut self) -> Result<Self, CodedError> {
+        self.state.root = self.root.for_models().await?;
+        Ok(self)
+    }
+
     /// Marks a request that this process has created as coming from the same caller.
     pub(super) fn identify_in(&self, extensions: &mut Extensions) {
         extensions.insert(Identified(Ok(self.caller.clone())));
@@ -119,7 +125,9 @@ pub(super) async fn refuse_without_token(
 /// search.
 fn is_reading(request: &Request) -> bool {
     let path = request.uri().path();
-    request.method().is_safe() || path == "/mcp" || path.starts_with("/api/v1/x/")
+    request.method().is_safe()
+        || matches!(path, "/mcp" | "/ask" | "/api/v1/ask")
+        || path.starts_with("/api/v1/x/")
 }
 
 /// Identifies the caller. Rejection is left to the route, because the web UI redirects to sign-in

@@ -7,6 +7,7 @@
 //! `ax-api`.
 
 pub mod admin;
+pub mod ask;
 mod base_path;
 mod budget_middleware;
 mod chunked_body;
@@ -41,6 +42,8 @@ pub mod readiness;
 mod reply;
 mod repos;
 mod request_body;
+pub mod review;
+mod rewrite;
 mod scip;
 mod search;
 mod security_headers;
@@ -59,7 +62,7 @@ pub use fallback::ErrorPage;
 pub use keep_alive::KeepAlive;
 pub use serve::{Shutdown, Timeouts, serve};
 
-pub use csrf::check_form;
+pub use csrf::{check_form, refuse_other_sites};
 pub use error::retry_after;
 pub use file::parse_repo_name;
 pub use guard::{CallerContext, NotServed};
@@ -124,6 +127,8 @@ pub struct HttpState {
     pub render_metrics: RenderMetrics,
     /// Renders the error for a browser's request that matches no route.
     pub error_page: ErrorPage,
+    /// The tools that a chat model may call.
+    pub tools: &'static dyn ask::Toolbox,
 }
 
 impl HttpState {

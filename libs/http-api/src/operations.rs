@@ -66,6 +66,12 @@ fn history_routes() -> Vec<Operation> {
         route(endpoints::GET_TREND, trend::trend)
             .takes(trend::PARAMETERS, &["q"])
             .media(&[JSON, "text/csv"]),
+        route(endpoints::REWRITE, crate::rewrite::rewrite)
+            .takes(crate::rewrite::PARAMETERS, &["pattern", "replacement"]),
+        route(endpoints::REVIEW, crate::review::route)
+            .takes(crate::review::PARAMETERS, &["repo"])
+            .media(&[JSON, "text/plain", "text/markdown", "application/sarif+json"]),
+        unchecked_route(endpoints::ASK, crate::ask::route).media(&["text/event-stream"]),
     ];
     all.map(|operation| operation.needs(Scope::Search)).into()
 }

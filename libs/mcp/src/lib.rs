@@ -1,4 +1,4 @@
-//! The Model Context Protocol (MCP) server, which offers agents ten read-only tools. Query nodes
+//! The Model Context Protocol (MCP) server, which offers agents read-only tools. Query nodes
 //! serve it at `/mcp`, and `ax mcp` serves it over stdio. `docs/guides/agents.md` is the user reference.
 //!
 //! The server is stateless, so any node can handle any call. Each tool has its own module, which
@@ -15,14 +15,16 @@ mod outline_file;
 mod read_diff;
 mod read_file;
 mod resolve_symbol;
+mod review_change;
 mod scope;
 mod search_code;
 mod search_history;
 
 use async_trait::async_trait;
 use ax_access::Scope;
+use ax_llm::ToolSpec;
 use ax_model::{Code, CodedError};
-use ax_query_node_http::{CallerContext, HttpState, require_scope};
+use ax_query_node_http::{CallerContext, HttpState, ask::Toolbox, require_scope};
 use axum::{
     Router,
     routing::{MethodFilter, on_service},
@@ -57,7 +59,7 @@ const INSTRUCTIONS: &str = "Searches and reads the code in all indexed repositor
                             are complete. If it includes a cursor, repeat the call with that \
                             cursor to get the next page.";
 
-static TOOLS: LazyLock<[Tool; 11]> = LazyLock::new(|| {
+static TOOLS: LazyLock<[Tool; 12]> = LazyLock::new(|| {
     [
         tool::<search_code::Arguments>("search_code"),
         tool::<read_file::Arguments>("read_file"),
@@ -70,6 +72,7 @@ static TOOLS: LazyLock<[Tool; 11]> = LazyLock::new(|| {
         tool::<read_diff::Arguments>("read_diff"),
         tool::<blame_file::Arguments>("blame_file"),
         tool::<search_history::Arguments>("search_history"),
+        tool::<review_change::Arguments>("review_change"),
     ]
 });
 
@@ -161,6 +164,30 @@ impl Tools for HttpState {
         of_request: &Extensions,
     ) -> Result<String, String> {
         let state = &CallerContext::of(self, of_request).map_err(|fault| told(&fault))?;
+        ReadOnlyTools.call(state, name, arguments).await
+    }
+}
+
+/// The tools themselves, which both MCP clients and the chat model call.
+pub struct ReadOnlyTools;
+
+#[async_trait]
+impl Toolbox for ReadOnlyTools {
+    fn specs(&self) -> Vec<ToolSpec> {
+        let spec = |tool: &Tool| ToolSpec {
+            name: tool.name.to_string(),
+            description: tool.description.as_deref().unwrap_or_default().to_owned(),
+            schema: JsonObject::clone(&tool.input_schema).into(),
+        };
+        TOOLS.iter().map(spec).collect()
+    }
+
+    async fn call(
+        &self,
+        state: &CallerContext,
+        name: &str,
+        arguments: Value,
+    ) -> Result<String, String> {
         let answer = match name {
             "search_code" => search_code::run(state, read(arguments)?).await,
             "read_file" => read_file::run(state, read(arguments)?).await,
@@ -170,6 +197,7 @@ impl Tools for HttpState {
             "list_files" => list_files::run(state, read(arguments)?).await,
             "list_repos" => list_repos::run(state, read(arguments)?).await,
             "search_history" => search_history::run(state, read(arguments)?).await,
+            "review_change" => review_change::run(state, read(arguments)?).await,
             "list_commits" => list_commits::run(state, read(arguments)?).await,
             "read_diff" => read_diff::run(state, read(arguments)?).await,
             "blame_file" => blame_file::run(state, read(arguments)?).await,

@@ -20,7 +20,8 @@ pub(super) struct Arguments {
     /// Text, regex, keywords or query to search for, depending on `mode`.
     query: String,
     /// `literal` (default): exact text. `regex`: a regular expression, without look-around.
-    /// `keyword`: ranks files that contain any of the words; use it for task descriptions. `query`:
+    /// `question`: plain language; returns each file's best function. `keyword`: any of the words.
+    /// `structural`: code with `$A` for a node and `$$$A` for several. `query`:
     /// the query language, such as `a b -file:test`; use it for queries that a response suggests,
     /// and with `rev:` to search a tag, a commit or a date.
     #[serde(default)]
@@ -61,6 +62,8 @@ enum Mode {
     Literal,
     Regex,
     Keyword,
+    Question,
+    Structural,
     Query,
 }
 
@@ -82,6 +85,8 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     let (root, cursor, limit) =
         (&state.root, Cursor::read(&args.cursor, &state.root)?, limit_or(args.limit, 20));
     let query = build_query(root, &args).await?;
+    let (query_mode, is_question) =
+        (query.shape.mode, query.shape.mode == Some(ax_query::Mode::Question));
     let is_own = args.mode == Mode::Query && args.branch.is_empty(); // the query picks branches
     let scope = Scope::of(state, &args.repo, if is_own { "*" } else { &args.branch }).await?;
     let filters = scope.filters(&args.path, &args.language)?;
@@ -101,7 +106,8 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         SearchRequest { query: query.clone(), options: Some(options), ..Default::default() };
     let (files, summary) = root.first_files(request, cursor.before + limit).await?;
     let mut answer = Answer {
-        totals: totals(root, &query, &summary, args.mode).await,
+        totals: totals(root, &query, &summary, args.mode != Mode::Keyword && query_mode.is_none())
+            .await,
         unit: "files",
         more: summary.more,
         missing: summary.missing.clone(),
@@ -109,6 +115,13 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     };
     if summary.num_files == 0 {
         answer.notes.extend(why_nothing(root, &filters).await);
+        let is_sentence = args.mode == Mode::Literal && args.query.split_whitespace().count() > 2;
+        if is_sentence && ax_query::as_question(&args.query, true).is_some() {
+            answer.notes.push(
+                "If this is a description and not exact text, use mode=question or mode=keyword."
+                    .to_owned(),
+            );
+        }
     }
     answer.notes.extend(summary.advice.iter().filter_map(|it| {
         match it.query.as_str() {
@@ -117,6 +130,11 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
                 .then(|| format!("{} mode=query, query={query}", it.text)),
         }
     }));
+    if is_question && summary.groups.is_empty() {
+        answer.totals = format!("the best {}", counted(summary.num_files, "file", true));
+        answer.entries.extend(files.iter().map(|file| block(&scope, file)));
+        return Ok(answer.ranked(&cursor, limit_or(args.limit, 10), args.max_tokens));
+    }
     if files.len() == 1 && !summary.more && !files[0].lines.is_empty() {
         let options =
             SearchOptions { max_lines_per_file: root.limits().max_lines_per_file, ..options };
@@ -152,6 +170,8 @@ async fn build_query(root: &Root, args: &Arguments) -> Result<Query, CodedError>
         Mode::Keyword => Expr::any(
             keywords(&args.query).into_iter().map(|it| text(Pattern::text(it), Field::Either)),
         ),
+        Mode::Question => return Ok(Query::with_mode(ax_query::Mode::Question, &args.query)),
+        Mode::Structural => return Ok(Query::with_mode(ax_query::Mode::Structural, &args.query)),
         Mode::Query => {
             let mut query =
                 Query::clone(&*query_parsing::parse(&args.query, root.deadline()).await?);
@@ -188,9 +208,9 @@ fn keywords(text: &str) -> Vec<&str> {
 
 /// Formats the totals. A search stops once it has the best files, so a second search counts the
 /// rest. Keyword mode skips the count, because nearly every file contains one of the keywords.
-async fn totals(root: &Root, query: &str, found: &Summary, mode: Mode) -> String {
+async fn totals(root: &Root, query: &str, found: &Summary, may_count: bool) -> String {
     let mut all = None;
-    if found.more && mode != Mode::Keyword {
+    if found.more && may_count {
         let options =
             SearchOptions { count_only: true, timeout_ms: COUNT_MS, ..Default::default() };
         all = root.search_auxiliary(query, options).await.ok().and_then(|it| it.summary);
@@ -232,6 +252,20 @@ fn list_lines(answer: &mut Answer, scope: &Scope, file: &FileMatch) {
     answer.entries = entries.collect();
     answer.is_excerpt = excerpt::num_left(file, &[file.lines.iter().collect()]) > 0;
     answer.unit = "rows";
+}
+
+/// Formats the block that answers a question.
+fn block(scope: &Scope, file: &FileMatch) -> Entry {
+    let form = |num| {
+        excerpt::block_runs(file, num)
+            .iter()
+            .flatten()
+            .fold(file.path.clone(), |text, line| format!("{text}\n{}", printed(line)))
+    };
+    Entry {
+        heading: scope.heading(&file.repo, &file.branches),
+        forms: [100, 25, 12, 5, 1].map(form).to_vec(),
+    }
 }
 
 /// Formats a line like grep: `:` follows the number of a match, and `-` that of a context line.

@@ -41,6 +41,10 @@ codes! {
     QueryDeadline = "AX-Q006", 504, "The search timed out before it was complete.";
     NotUtf8 = "AX-Q007", 400, "The request is not valid UTF-8.";
     QueryUnavailable = "AX-Q008", 400, "The query uses a filter from another search engine that is not supported here.";
+    NotParsed = "AX-Q009", 422, "A structural search could not parse some files.";
+    RewriteRefused = "AX-Q010", 409, "A rewrite would be incomplete, or its patch would not apply.";
+    NoModel = "AX-Q011", 409, "No chat model is configured, or the repository is excluded from it.";
+    ModelFailed = "AX-Q012", 502, "The model's endpoint is unreachable, overloaded, too slow or returned an error.";
     BadRequest = "AX-A001", 400, "The request is malformed.";
     UnknownRepository = "AX-A002", 404, "No such repository.";
     UnknownFile = "AX-A003", 404, "No such file in that repository and branch.";

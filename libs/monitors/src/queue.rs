@@ -7,7 +7,7 @@
 use crate::{Notice, redacted_address, schedule::Schedule, sender::TIMEOUT};
 use async_trait::async_trait;
 use ax_cluster::{
-    Cluster, PutOutcome, Record, Table,
+    Cluster, PutOutcome, Table,
     access::Expect,
     monitors::{Delivery, Event, Monitor, QueuedEvent, Target, TargetKind, is_event_of},
 };

@@ -14,6 +14,11 @@ impl Pattern {
         Self::from_literal(text.to_owned(), true)
     }
 
+    /// Creates a literal pattern that ignores case.
+    pub fn text_in_any_case(text: &str) -> Self {
+        Self::from_literal(text.to_owned(), false)
+    }
+
     /// Creates a pattern from a regex.
     ///
     /// # Errors

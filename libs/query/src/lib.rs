@@ -20,6 +20,7 @@ mod history;
 mod label_filter;
 mod limits;
 mod matcher;
+mod mode;
 mod name_value;
 mod output_options;
 mod owners;
@@ -48,8 +49,9 @@ pub use history::{CommitField, CommitFilter, HistoryScope, TimeFilter, mentions_
 pub use label_filter::LabelFilter;
 pub use limits::Limits;
 pub use matcher::{Matcher, MatcherSyntax};
+pub use mode::Mode;
 pub use output_options::{Count, OutputOptions, Select, Sort, Spanned};
-pub use owners::{CODEOWNERS_PATHS, OwnerFilter, owner_rules};
+pub use owners::{CODEOWNERS_PATHS, OwnerFilter, owner_rules, owners_of_paths};
 pub use parser::parse;
 pub use pattern::{Pattern, PatternSyntax};
 pub use qualified_name::QualifiedName;
@@ -57,6 +59,7 @@ pub use revision::{Revision, RevisionFilter};
 pub use sets::is_set_name;
 pub use span::QuerySpan;
 pub use suggestions::{
-    Interpretation, Location, Suggestion, conditions, corrections, interpret, location, relaxed,
+    Interpretation, Location, Suggestion, as_question, conditions, corrections, interpret,
+    location, relaxed,
 };
 pub use values::{KindFilter, SizeRange};

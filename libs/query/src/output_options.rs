@@ -22,6 +22,8 @@ pub struct OutputOptions {
     pub select: Select,
     /// Set if the query searches commits instead of files.
     pub history: Option<crate::HistoryScope>,
+    /// The meaning of the query's text, from `type:question` or `type:structural`.
+    pub mode: Option<crate::Mode>,
 }
 
 /// A setting's value with its position in the query.
@@ -85,6 +87,7 @@ impl Sort {
 impl Display for OutputOptions {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         self.history.map_or(Ok(()), |scope| write!(f, " {scope}"))?;
+        self.mode.map_or(Ok(()), |mode| write!(f, " {mode}"))?;
         f.write_str(match self.select {
             Select::Match => "",
             Select::File => " select:file",

@@ -93,7 +93,8 @@ impl Query {
         Some(Self { expr, case: self.case, shape: self.shape.clone() })
     }
 
-    fn conjuncts(&self) -> &[Expr] {
+    /// Returns the conditions that must all hold.
+    pub fn conjuncts(&self) -> &[Expr] {
         match &self.expr {
             Expr::And(members) => members,
             only => std::slice::from_ref(only),

@@ -3,7 +3,7 @@
 use std::{fmt::Display, ops::Range, time::Duration};
 
 use crate::{
-    CaseMode, Count, HistoryScope, OutputOptions, QueryError,
+    CaseMode, Count, HistoryScope, Mode, OutputOptions, QueryError,
     QueryErrorKind::{BadValue, Unavailable},
     Select, Sort,
     choice::{ValueSpans, choose, out_of_range},
@@ -38,6 +38,7 @@ enum Kind {
     Repo,
     Symbol,
     History(HistoryScope),
+    Mode(Mode),
 }
 
 /// The value of `select:`.
@@ -157,6 +158,7 @@ impl Settings {
         let fits = match (kind, selected) {
             (Kind::File, Some(selected)) => *selected == Selected::File,
             (Kind::Repo, Some(selected)) => *selected == Selected::Repo,
+            (Kind::Mode(_), Some(Selected::Symbol(_))) => false,
             (Kind::Symbol, Some(selected)) => *selected != Selected::Content,
             _ => true,
         };
@@ -175,6 +177,7 @@ impl Settings {
         };
         let pattern_scope = match (kind, selected) {
             (Kind::Symbol, _) | (_, Some(Selected::Symbol(_))) => PatternScope::Symbols,
+            (Kind::Mode(_), _) => PatternScope::Anything,
             (_, Some(Selected::Content)) => PatternScope::Content,
             _ => PatternScope::Anything,
         };
@@ -189,6 +192,7 @@ impl Settings {
             sort: self.sort.map_or(Sort::default(), |(sort, _)| sort),
             select,
             history,
+            mode: if let Kind::Mode(mode) = kind { Some(mode) } else { None },
         };
         let case = self.case.map_or(CaseMode::Auto, |(case, _)| case);
         Ok(ResolvedSettings { case, pattern_scope, kinds, shape })
@@ -209,6 +213,8 @@ const KINDS: &[(&str, Kind)] = &[
     ("symbol", Kind::Symbol),
     ("commit", Kind::History(HistoryScope::Message)),
     ("diff", Kind::History(HistoryScope::Diff)),
+    ("question", Kind::Mode(Mode::Question)),
+    ("structural", Kind::Mode(Mode::Structural)),
     ("filename", Kind::File),
     ("filematch", Kind::Match),
 ];

@@ -19,6 +19,11 @@ const OTHER_FILE: &str = "a query cannot depend on other files in the repository
 /// the value. `corrections` parses hints that start with `write` or `remove it`.
 const FILTERS: &[(&str, &str, &str)] = &[
     (
+        "patterntype:structural",
+        "structural patterns have a different syntax",
+        "use type:structural, with $A for :[a] and $$$A for any number of nodes",
+    ),
+    (
         "patterntype",
         "each pattern's syntax determines its type",
         "remove it: words and \"quoted text\" are literal, and a /regex/ goes between slashes",

@@ -25,6 +25,21 @@ pub fn best_runs(file: &FileMatch, num: usize, context: u64) -> Vec<Vec<&Line>> 
     runs
 }
 
+/// Returns the `num` adjacent lines of a question's block that have the most matches, and the line of
+/// its definition.
+pub fn block_runs(file: &FileMatch, num: usize) -> Vec<Vec<&Line>> {
+    let num_matches = |lines: &[Line]| lines.iter().map(|line| line.ranges.len()).sum::<usize>();
+    let best = file
+        .lines
+        .windows(num.max(1))
+        .min_by_key(|it| Reverse(num_matches(it)))
+        .unwrap_or(&file.lines);
+    let is_shown = |line: &&Line| {
+        line.number == file.definition_line || best.iter().any(|it| it.number == line.number)
+    };
+    runs(&file.lines.iter().filter(is_shown).collect::<Vec<_>>())
+}
+
 /// Groups lines into runs of consecutive line numbers.
 pub fn runs<'a>(lines: &[&'a Line]) -> Vec<Vec<&'a Line>> {
     lines.chunk_by(|a, b| a.number + 1 == b.number).map(<[_]>::to_vec).collect()

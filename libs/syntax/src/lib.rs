@@ -6,6 +6,7 @@
 //! - [`outline_rows()`] nests those definitions under their containers.
 //! - [`highlight()`] lists the tokens that a page shows in colours.
 //! - [`IdentifierRules`] finds the name at a position.
+//! - [`StructuralPattern`] finds and rewrites code by its syntax tree.
 //! - [`subwords`] splits identifiers into words.
 
 mod c_family;
@@ -28,6 +29,7 @@ mod recovery;
 mod rewrite;
 mod rules;
 mod scanners;
+mod structural;
 mod subwords;
 mod syntax_tree;
 mod thread_timer;
@@ -40,5 +42,6 @@ pub use kind::Kind;
 pub use language::{Language, find_language, languages};
 pub use outline_rows::{OutlineRow, outline_rows};
 pub use rules::RULES_VERSION;
+pub use structural::{Edit, PatternReading, StructuralPattern};
 pub use subwords::{Subword, starts_subword, subwords};
 pub use syntax_tree::syntax_tree;

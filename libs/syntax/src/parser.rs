@@ -30,6 +30,16 @@ pub(crate) fn parse_parts(
     parts: &[Range<usize>],
     timer: &ThreadTimer,
 ) -> Result<Tree, OutlineError> {
+    parse_until(language, text, parts, &|| timer.is_over())
+}
+
+/// Like [`parse_parts`], but stops when `is_due` returns true.
+pub(crate) fn parse_until(
+    language: &tree_sitter::Language,
+    text: &[u8],
+    parts: &[Range<usize>],
+    is_due: &dyn Fn() -> bool,
+) -> Result<Tree, OutlineError> {
     let included = |part: &Range<usize>| tree_sitter::Range {
         start_byte: part.start,
         end_byte: part.end,
@@ -41,7 +51,10 @@ pub(crate) fn parse_parts(
         parser.set_language(language).map_err(|_| OutlineError::ParseFailed)?;
         parser.set_included_ranges(&parts).map_err(|_| OutlineError::ParseFailed)?;
         let mut late = false;
-        let mut progress = |_: &_| check(timer, &mut late);
+        let mut progress = |_: &_| {
+            late = is_due();
+            if late { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        };
         let options = ParseOptions::new().progress_callback(&mut progress);
         let mut read = |at: usize, _| text.get(at..).unwrap_or_default();
         let tree = parser.parse_with_options(&mut read, None, Some(options));

@@ -1,4 +1,5 @@
 // The pages work without JavaScript. These modules add in-place updates and keyboard shortcuts.
+import { startAsk } from "./ask.js";
 import { startFile } from "./file.js";
 import { startKeys } from "./keys.js";
 import { startLive } from "./live.js";
@@ -13,6 +14,7 @@ startSuggestions();
 startLive();
 startResults();
 startFile();
+startAsk();
 startSaved();
 startTour();
 startRefresh();

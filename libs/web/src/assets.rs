@@ -12,6 +12,7 @@ const ASSETS: &[(&str, &str, &str)] = &[
     ("ax.css", "text/css; charset=utf-8", include_str!("../assets/ax.css")),
     ("icon.svg", "image/svg+xml", include_str!("../assets/icon.svg")),
     ("ax.js", SCRIPT, include_str!("../assets/ax.js")),
+    ("ask.js", SCRIPT, include_str!("../assets/ask.js")),
     ("dom.js", SCRIPT, include_str!("../assets/dom.js")),
     ("file.js", SCRIPT, include_str!("../assets/file.js")),
     ("hover.js", SCRIPT, include_str!("../assets/hover.js")),

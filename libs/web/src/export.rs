@@ -27,7 +27,9 @@ pub(super) fn links(query: &str, trend: Option<&str>) -> Markup {
     html! {
         p class="export" {
             @if let Some(trend) = trend { a href=(trend) { "Trend" } " · " }
-            a href=(address("/monitors/preview", &[("q", query)])) { "Monitor" } " · "
+            @if ax_query::Mode::split_off(query).is_none() {
+                a href=(address("/monitors/preview", &[("q", query)])) { "Monitor" } " · "
+            }
             "Export as " a href=(link("csv")) { "CSV" } " or " a href=(link("jsonl")) { "JSON Lines" }
         }
     }

@@ -184,6 +184,8 @@ impl Shown {
         let on_host = self.site.as_ref().and_then(|site| site.file(commit, path));
         let pinned = [("commit", commit.as_str()), ("blob", &file.blob)];
         let has_history = self.visit.state.root.has_history();
+        let can_explain = self.visit.can_ask()
+            && self.visit.state.root.models().allows(self.visit.params.text("repo"));
         let is_blame_off = self.blame.as_ref().is_ok_and(Vec::is_empty);
         let (blame, text) = if is_blame_off { ("true", "Blame") } else { ("", "Hide blame") };
         let toggled = [pinned, [("q", self.visit.query()), ("blame", blame)]].concat();
@@ -198,6 +200,9 @@ impl Shown {
             }
             @if file.skipped.is_empty() && version.is_indexed() {
                 a href=(version.address("/api/v1/file", &[("raw", "true")])) { "Raw" }
+            }
+            @if can_explain && file.skipped.is_empty() && version.is_indexed() {
+                a id="explain" data-lines="&from=FROM&to=TO" href=(version.address("/ask", &[])) { "Explain" }
             }
             @if let Some(link) = on_host {
                 @let lines = (!version.is_notebook()).then_some(&link.lines);

@@ -38,7 +38,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
             .await?
     };
     let body = html! {
-        (layout::tabs(query, Tab::Files))
+        (layout::tabs(query, Tab::Files, visit.can_ask()))
         @if !repo.is_empty() {
             @let link = address("/files", &[("q", query)]);
             p class="chips" { (facets::chip(&link, &format!("repo:{repo}"))) }

@@ -5,6 +5,7 @@ use crate::{
     assets::VERSION,
     html::{Name, Text, address},
 };
+use ax_query::Mode;
 use ax_query_node_http::CallerContext;
 use axum::response::{IntoResponse, Response};
 use http::{HeaderName, StatusCode, header};
@@ -39,6 +40,8 @@ pub(super) enum Tab {
     Symbols,
     /// Searches file paths.
     Files,
+    /// Questions for the chat model.
+    Ask,
 }
 
 impl Tab {
@@ -51,6 +54,7 @@ impl Tab {
             Self::Symbols => {
                 ("/symbols", "Symbols", "Find definitions: symbol name, repo:… lang:…")
             }
+            Self::Ask => ("/ask", "Ask", ""),
             Self::Files => ("/files", "Files", "Find a file: type a few letters of its path"),
         }
     }
@@ -128,8 +132,12 @@ pub(super) fn part(html: Markup) -> Response {
 }
 
 /// Renders the tabs, which link to the same query in each kind of search.
-pub(super) fn tabs(query: &str, here: Tab) -> Markup {
-    let (kind, rest, for_files) = crate::history::search::split_query(query);
+pub(super) fn tabs(query: &str, here: Tab, can_ask: bool) -> Markup {
+    let (kind, rest, for_files) = match Mode::split_off(query) {
+        Some((Mode::Question, rest)) => (Some("type:question"), rest.clone(), rest),
+        Some((Mode::Structural, rest)) => (Some("type:structural"), rest.clone(), rest),
+        None => crate::history::search::split_query(query),
+    };
     html! {
         h1 class="unseen" { (here.words().1) ": " (Name(query)) }
         nav class="tabs" aria-label="Search type" {
@@ -142,7 +150,16 @@ pub(super) fn tabs(query: &str, here: Tab) -> Markup {
                 @let link = address("/", &[("q", format!("{word} {rest}").trim_end())]);
                 a href=(link) aria-current=[(kind == Some(word)).then_some("page")] { (name) }
             }
-            @if !query.is_empty() {
+            @for (name, word) in [("Question", "type:question"), ("Structure", "type:structural")] {
+                @if !for_files.is_empty() {
+                    @let link = address("/", &[("q", &format!("{word} {for_files}"))]);
+                    a href=(link) aria-current=[(kind == Some(word)).then_some("page")] { (name) }
+                }
+            }
+            @if can_ask {
+                a href=(address("/ask", &[("q", &for_files)])) aria-current=[(here == Tab::Ask).then_some("page")] { "Ask" }
+            }
+            @if !query.is_empty() && here != Tab::Ask {
                 button class="quiet scripted" id="save" aria-pressed="false" { "Save" }
             }
         }

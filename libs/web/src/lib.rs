@@ -22,6 +22,7 @@
 
 mod account;
 mod admin;
+mod ask;
 mod assets;
 mod base_path;
 mod code;
@@ -83,6 +84,7 @@ pub fn routes(prefix: &str) -> Router<HttpState> {
         .merge(manual::routes())
         .merge(sign_in::routes())
         .route("/", page(Tab::Code, search::show))
+        .route("/ask", page(Tab::Code, ask::show).post(ask::submit))
         .route("/export", page(Tab::Code, export::download))
         .route("/symbols", page(Tab::Symbols, names::symbols))
         .route("/files", page(Tab::Files, finder::show))
@@ -110,6 +112,10 @@ struct Visit {
 }
 
 impl Visit {
+    fn can_ask(&self) -> bool {
+        self.state.root.models().can_chat()
+    }
+
     /// Returns the text of the search box.
     fn query(&self) -> &str {
         self.params.text("q").trim()

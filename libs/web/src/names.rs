@@ -50,7 +50,7 @@ pub(super) async fn symbols(visit: Visit) -> Result<Response, CodedError> {
     } else {
         symbol_results(&visit).await?
     };
-    let body = html! { (layout::tabs(query, Tab::Symbols)) (found) };
+    let body = html! { (layout::tabs(query, Tab::Symbols, visit.can_ask())) (found) };
     let (focus, tab) = (query.is_empty(), Tab::Symbols);
     Ok(layout::page(Head { title: query, query, focus, tab, ..Head::of(&visit.state) }, &body))
 }

@@ -12,6 +12,7 @@ use crate::{
 };
 use ax_engine::FileSearch;
 use ax_proto::search::{FileMatch, Line, Summary};
+use ax_query::Mode;
 use ax_query_node_search::{
     excerpt,
     grouping::{FileGroup, group_files},
@@ -25,6 +26,7 @@ pub(super) const PAGE: usize = 25;
 
 /// Number of matching lines shown per file.
 const LINES_PER_FILE: usize = 3;
+const LINES_PER_BLOCK: usize = 12;
 /// Maximum number of bytes shown per line.
 const LINE_BYTES: usize = 240;
 
@@ -46,6 +48,7 @@ pub(super) struct Results {
     pub(super) sources: ParsedFiles,
     /// Whether the server can read history, which a trend needs.
     pub(super) has_history: bool,
+    pub(super) can_ask: bool,
 }
 
 impl Results {
@@ -53,12 +56,12 @@ impl Results {
         let Self { parsed, typed, files, summary, shown, .. } = self;
         let (groups, elapsed_ms) = (&summary.groups, summary.elapsed_us as f64 / 1000.0);
         html! {
-            (layout::tabs(typed, Tab::Code))
+            (layout::tabs(typed, Tab::Code, self.can_ask))
             (suggestions::partial(summary))
             @if !files.is_empty() || !groups.is_empty() { (export::links(typed, self.trend_link().as_deref())) }
             p class="sum" id="summary" { (self.facets.totals()) (format!(" · {elapsed_ms:.1} ms")) }
             (facets::chips(parsed, "/"))
-            @if files.is_empty() && groups.is_empty() { (nothing(summary)) }
+            @if files.is_empty() && groups.is_empty() { (nothing(summary, parsed.query.shape.mode)) }
             (suggestions::list(&suggestions::suggestions(summary), "/"))
             @if !groups.is_empty() {
                 (groups::list(&parsed.query, &groups[..groups.len().min(shown.end)]))
@@ -113,7 +116,13 @@ impl Results {
 
     fn file(&self, place: usize, group: &FileGroup<'_>, colours: &Colours) -> Markup {
         let found = group.file;
-        let runs = excerpt::best_runs(found, LINES_PER_FILE, self.context.into());
+        let runs = match self.parsed.query.shape.mode {
+            Some(Mode::Question) => excerpt::block_runs(found, LINES_PER_BLOCK),
+            Some(Mode::Structural) => {
+                excerpt::runs(&found.lines.iter().take(LINES_PER_BLOCK).collect::<Vec<_>>())
+            }
+            None => excerpt::best_runs(found, LINES_PER_FILE, self.context.into()),
+        };
         let link = at_first_match(found, &self.typed, &runs);
         let colours = &colours.within(self.sources.get(found));
         let marks: Vec<_> =
@@ -188,7 +197,7 @@ pub(super) fn result_url(found: &FileMatch, query: &str) -> String {
     )
 }
 
-fn nothing(summary: &Summary) -> Markup {
+fn nothing(summary: &Summary, mode: Option<Mode>) -> Markup {
     html! {
         div class="box" {
             @if summary.partial {
@@ -197,8 +206,16 @@ fn nothing(summary: &Summary) -> Markup {
                 p { "No matches." }
             }
             p class="note" {
-                "All words must appear in the same file. Use " code { "or" } " to match any word, "
-                code { "case:no" } " to ignore case, and quotes to match a phrase. "
+                @match mode {
+                    Some(Mode::Question) => { "No selected file has any of these words. " }
+                    Some(Mode::Structural) => {
+                        "Use " code { "$A" } " for one node, and " code { "$$$A" } " for any number. "
+                    }
+                    None => {
+                        "All words must appear in the same file. Use " code { "or" } " to match any word, "
+                        code { "case:no" } " to ignore case, and quotes to match a phrase. "
+                    }
+                }
                 a href="/" { "Query syntax" }
             }
         }

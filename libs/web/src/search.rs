@@ -80,6 +80,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
         context,
         sources,
         has_history,
+        can_ask: visit.can_ask(),
     };
     let body = blocking(move || results.body()).await?;
     Ok(visit.page(visit.query(), visit.query(), &body))
@@ -130,7 +131,8 @@ pub(super) async fn matches_in(
     else {
         return Ok(None);
     };
-    let query = Query { shape: OutputOptions::default(), ..Query::clone(&parsed.query) };
+    let shape = OutputOptions { mode: parsed.query.shape.mode, ..OutputOptions::default() };
+    let query = Query { shape, ..Query::clone(&parsed.query) };
     let query = query.and([Atom::Repo(repo), Atom::File(path)]);
     let found =
         visit.state.root.search_auxiliary(query, SearchOptions { all: true, ..options }).await?;

@@ -3,6 +3,7 @@
 use ax_bench::commands::{PerfArgs, shadow::ShadowArgs};
 use ax_cli::{
     ServerArgs,
+    ask::AskArgs,
     cat::CatArgs,
     connections::ConnectionsArgs,
     def::DefArgs,
@@ -23,6 +24,8 @@ use ax_cli::{
     refs::RefsArgs,
     replay::ReplayArgs,
     repos::ReposArgs,
+    review::ReviewArgs,
+    rewrite::RewriteArgs,
     saved::SavedArgs,
     scip::ScipArgs,
     search::SearchArgs,
@@ -88,6 +91,12 @@ pub enum Command {
     Blame(BlameArgs),
     /// Chart a query's number of matches over time: `ax trend old_charge --since 2026-01-01`.
     Trend(TrendArgs),
+    /// Ask the configured chat model about the code: `ax ask how are refunds approved`.
+    Ask(AskArgs),
+    /// Replace a pattern in all repositories, as patches: `ax rewrite 'old($A)' 'new($A)'`.
+    Rewrite(RewriteArgs),
+    /// Report what a change affects in other repositories and tests: `ax review main..HEAD`.
+    Review(ReviewArgs),
     /// Learn by doing: list the tutorials, or step through one with `ax tutorial run first-search`.
     Tutorial(TutorialArgs),
     /// Expose a server's tools to an agent, using MCP over standard input and output. See

@@ -7,8 +7,9 @@ const GROUPS: [(&str, &[&str]); 6] = [
     (
         "For developers",
         &[
-            "search", "symbols", "def", "refs", "cat", "log", "diff", "blame", "trend", "monitors",
-            "saved", "x", "mcp", "lsp", "login", "logout", "whoami", "keys",
+            "search", "ask", "rewrite", "review", "symbols", "def", "refs", "cat", "log", "diff",
+            "blame", "trend", "monitors", "saved", "x", "mcp", "lsp", "login", "logout", "whoami",
+            "keys",
         ],
     ),
     (

@@ -28,6 +28,8 @@ pub struct QueryConfig {
     pub access: AccessSettings,
     /// The targets that monitors may use, or `None` if this node delivers no events.
     pub monitors: Option<ax_monitors::MonitorSettings>,
+    /// The embedding and chat models.
+    pub models: std::sync::Arc<ax_llm::Models>,
     /// Allowed origins for requests to `/mcp`.
     pub mcp_origins: Vec<String>,
     /// Advertised HTTP URL. If empty, the bound address is used.
@@ -117,6 +119,7 @@ impl QueryConfig {
             grpc: None,
             access: AccessSettings::default(),
             monitors: None,
+            models: Default::default(),
             mcp_origins: Vec::new(),
             advertise_grpc: String::new(),
             advertise_http: String::new(),

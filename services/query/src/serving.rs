@@ -100,6 +100,7 @@ impl Shared {
             cluster: cluster.clone(),
             plugins: config.plugins.clone(),
             history: deps.history.clone(),
+            models: config.models.clone(),
         });
         let readiness =
             Arc::new(Readiness::new(shards.clone(), peers.clone(), self.leaving.clone()));
@@ -135,6 +136,7 @@ impl Shared {
             gate: self.gate.clone(),
             render_metrics: deps.render_metrics.clone(),
             error_page: ax_query_node_web::error_page,
+            tools: &ax_query_node_mcp::ReadOnlyTools,
         };
         let fronts = ax_query_node_web::routes(self.gate.base_path())
             .merge(ax_query_node_mcp::routes(state.clone(), &self.config.mcp_origins));

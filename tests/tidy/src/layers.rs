@@ -32,6 +32,7 @@ const LAYERS: &[(&str, u32)] = &[
     ("ax-history", 3),
     ("ax-client", 4),
     ("ax-monitors", 4),
+    ("ax-llm", 2),
     ("ax-plugins", 4),
     ("ax-snapshots", 4),
     ("ax-query-node-search", 5),

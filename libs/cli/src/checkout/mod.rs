@@ -1,6 +1,6 @@
 //! Finds the indexed repository that is checked out in a directory, for `--local` and `ax lsp`.
 
-mod sources;
+pub(crate) mod sources;
 
 pub use sources::candidates;
 

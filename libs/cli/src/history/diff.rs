@@ -66,7 +66,7 @@ fn counts(file: &FileDiff) -> Vec<String> {
     vec![format!("{added:>7} {removed:>7}  {}", visible(&name))]
 }
 
-fn unified(file: &FileDiff) -> Vec<String> {
+pub(crate) fn unified(file: &FileDiff) -> Vec<String> {
     let (styles, is_terminal) = (Styles::for_stdout(), io::stdout().is_terminal());
     let show =
         |style, line: &str| paint(style, &if is_terminal { visible(line) } else { line.into() });

@@ -9,7 +9,7 @@ use ax_terminal::{
     table::{self, Align},
 };
 use clap::Args;
-use indicatif::{ProgressBar, ProgressStyle};
+
 use std::{io::Write as _, process::ExitCode, time::Duration};
 
 /// The characters of a chart, from zero to the highest count.
@@ -56,7 +56,7 @@ pub async fn run(args: TrendArgs) -> Result<ExitCode, ApiError> {
         .query_opt("since", args.since.as_ref())
         .query_opt("until", args.until.as_ref())
         .query_opt("interval", args.interval.as_ref());
-    let spinner = spinner();
+    let spinner = crate::spinner::spinner("counting matches");
     let reply = request.send().await;
     spinner.finish_and_clear();
     let trend = reply?;
@@ -68,15 +68,6 @@ pub async fn run(args: TrendArgs) -> Result<ExitCode, ApiError> {
         chart(&trend).iter().for_each(line);
     }
     Ok(ExitCode::from(report(&trend)))
-}
-
-fn spinner() -> ProgressBar {
-    let spinner = ProgressBar::new_spinner();
-    if let Ok(style) = ProgressStyle::with_template("{spinner} counting matches, {elapsed}") {
-        spinner.set_style(style);
-    }
-    spinner.enable_steady_tick(Duration::from_millis(120));
-    spinner
 }
 
 /// Returns a table with the first count, a chart and the last count of each repository.

@@ -79,7 +79,7 @@ pub fn check_names(query: &Query) -> std::result::Result<(), QueryError> {
             _ => {}
         }
     }
-    Ok(())
+    crate::search::structure::check(query)
 }
 
 fn check_kinds(filters: &[KindFilter]) -> std::result::Result<(), QueryError> {

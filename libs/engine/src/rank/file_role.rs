@@ -54,9 +54,14 @@ pub(crate) fn depth(path: &str) -> u8 {
 
 /// Derives a file's flags from its directory and file names.
 pub(crate) fn flags(path: &str) -> u8 {
-    let is_test = roles(path) & role::TEST != 0;
+    let is_test = is_test_path(path);
     let is_vendored = in_folder(path, &VENDOR_FOLDERS);
     (u8::from(is_test) * flag::TEST) | (u8::from(is_vendored) * flag::VENDORED)
+}
+
+/// Checks whether a path is that of a test, by the usual naming conventions.
+pub fn is_test_path(path: &str) -> bool {
+    roles(path) & role::TEST != 0
 }
 
 /// Returns the [`role`] of a file, or 0 if it has none.

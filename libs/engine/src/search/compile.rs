@@ -1,16 +1,18 @@
 //! Compiles a query's patterns and their required trigrams, once for all segments.
 
-use super::{finder::Finder, path_filter::PathFilter};
+use super::{
+    finder::Finder, path_filter::PathFilter, question::Question, structure::structural_pattern,
+};
 use crate::{
     EngineError, PlannedPattern, Result, Stop, builder::languages, rank::Terms,
     segment::block_filters::Windows,
 };
 use ax_query::{
-    Atom, CommitField, CommitFilter, Expr, FactFilter, Field, LabelFilter, Matcher, OwnerFilter,
-    Pattern, QualifiedName, Query, SizeRange,
+    Atom, CommitField, CommitFilter, Expr, FactFilter, Field, LabelFilter, Matcher, Mode,
+    OwnerFilter, Pattern, QualifiedName, Query, SizeRange,
     grams::{GramLimits, GramQuery, plan, plan_in_either_case},
 };
-use ax_syntax::Kind;
+use ax_syntax::{Kind, StructuralPattern};
 
 /// A compiled query.
 pub(super) struct Plan<'q> {
@@ -23,6 +25,10 @@ pub(super) struct Plan<'q> {
     pub(super) languages: Vec<String>,
     pub(super) commits: Vec<CommitAtom>,
     pub(super) terms: Terms,
+    /// The subject of `type:question`. `root` then has only the filters.
+    pub(super) question: Option<Question>,
+    /// The subject of `type:structural`. `root` then selects the files that may match it.
+    pub(super) structure: Option<StructuralPattern>,
     query: &'q Query,
     /// The source expression of each operand of a root `And`, in order, or else of the root itself.
     pub(super) members: Vec<&'q Expr>,
@@ -113,6 +119,8 @@ impl<'q> Plan<'q> {
             languages: Vec::new(),
             commits: Vec::new(),
             terms: Terms::default(),
+            question: query.subject(Mode::Question).map(Question::new),
+            structure: structural_pattern(query),
             query,
             members: Vec::new(),
             stop,
@@ -151,7 +159,11 @@ impl<'q> Plan<'q> {
 
     /// Checks whether the query needs the text of files, rather than only their metadata.
     pub(super) fn reads_text(&self) -> bool {
-        !self.texts.is_empty() || !self.symbols.is_empty()
+        !self.texts.is_empty() || !self.symbols.is_empty() || self.has_mode()
+    }
+
+    pub(super) fn has_mode(&self) -> bool {
+        self.query.shape.mode.is_some()
     }
 
     /// Returns the text pattern that is searched for first in every file, if it is single-line.
@@ -171,6 +183,10 @@ impl<'q> Plan<'q> {
             (self.texts.iter(), self.symbols.iter(), self.files.iter());
         let planned = |atom: &Atom| {
             let (finder, grams, over_lines) = match atom {
+                Atom::Text { field: Field::Either, .. } if self.has_mode() => {
+                    let words = texts.by_ref().take(self.required_words().len());
+                    words.last().map(|a| (&a.finder, &a.grams, false))?
+                }
                 Atom::Text { .. } => texts.next().map(|a| (&a.finder, &a.grams, a.multi_line))?,
                 Atom::Sym { .. } => symbols.next().map(|a| (&a.finder, &a.grams, false))?,
                 Atom::File(_) => files.next().map(|a| (&a.finder, &a.grams, false))?,
@@ -208,6 +224,34 @@ impl<'q> Plan<'q> {
         })
     }
 
+    /// Returns the condition that stands in for a question or a structural pattern. It is never an
+    /// `And`, which at the root would have to correspond to the query's members.
+    fn subject(&mut self) -> Result<PlanNode> {
+        let mut conditions = Vec::new();
+        if let Some(question) = &self.question {
+            self.terms.add_text(&Pattern::text(&question.keywords));
+        }
+        if let Some(pattern) = &self.structure {
+            let names =
+                pattern.readings().filter_map(|it| it.tree.map(|_| it.language.name.to_owned()));
+            conditions.push(PlanNode::Or(
+                names.map(|name| PlanNode::Language(push(&mut self.languages, name))).collect(),
+            ));
+        }
+        for word in self.required_words() {
+            conditions.push(self.text(&word, Field::Content, true)?);
+        }
+        Ok(PlanNode::Or(vec![PlanNode::And(conditions)]))
+    }
+
+    /// Returns the longest words of a structural pattern. They ignore case, as PHP's keywords do.
+    fn required_words(&self) -> Vec<Pattern> {
+        let mut words: Vec<_> =
+            self.structure.iter().flat_map(StructuralPattern::required_words).collect();
+        words.sort_by_key(|word| std::cmp::Reverse(word.len()));
+        words.into_iter().take(8).map(Pattern::text_in_any_case).collect()
+    }
+
     fn nodes(&mut self, members: &'q [Expr], wanted: bool) -> Result<Vec<PlanNode>> {
         members.iter().map(|member| self.node(member, wanted)).collect()
     }
@@ -219,6 +263,7 @@ impl<'q> Plan<'q> {
         }
         let num = self.num_patterns;
         Ok(match atom {
+            Atom::Text { field: Field::Either, .. } if self.has_mode() => self.subject()?,
             Atom::Text { pattern, field } => self.text(pattern, *field, wanted)?,
             Atom::Sym { pattern, kinds } => {
                 if wanted {

@@ -77,10 +77,21 @@ impl Search<'_> {
             },
         };
         let mut shown = Vec::new();
-        let holds = document.holds(&self.plan.root, scratch, Some(&mut shown));
+        let has_mode = self.plan.has_mode();
+        let mut holds = document.holds(&self.plan.root, scratch, (!has_mode).then_some(&mut shown));
+        scratch.tally.num_bytes += if holds && has_mode { text.len() as u64 } else { 0 };
+        if let Some(pattern) = self.plan.structure.as_ref().filter(|_| holds) {
+            let place = scratch.found.len() - 1;
+            scratch.found[place] = self.structural_matches(pattern, &document);
+            holds = !scratch.found[place].lines.is_empty();
+            shown.push(place);
+        }
         scratch.tally.num_candidates += u64::from(scratch.tally.num_bytes > document.bytes_before);
         if !holds || self.was_cut() {
             return Ok(None);
+        }
+        if let Some(question) = &self.plan.question {
+            return self.answer(question, candidate, &document).map(Some);
         }
         if self.snapshot.is_masked() {
             shown.sort_unstable(); // hidden files can influence the order of the patterns

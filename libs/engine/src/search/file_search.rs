@@ -71,6 +71,9 @@ impl<'q> FileSearch<'q> {
         if query.shape.history.is_some() {
             return Some("type:commit or type:diff");
         }
+        if query.shape.mode == Some(ax_query::Mode::Question) {
+            return Some("type:question");
+        }
         query.atoms().into_iter().find_map(|(atom, _)| match atom {
             Atom::Sym { .. } => Some("sym:"),
             Atom::Owner(_) => Some("owner:"),
@@ -121,7 +124,11 @@ impl<'q> FileSearch<'q> {
 
     /// Searches one file. If the `Stop` is due afterwards, discard the result, as well as that of
     /// [`Self::may_match`]: the search may have been interrupted.
-    pub fn search(&mut self, file: UnindexedFile<'_>) -> Option<UnindexedHit> {
+    /// Fails if a structural search cannot parse the file.
+    pub fn search(
+        &mut self,
+        file: UnindexedFile<'_>,
+    ) -> Result<Option<UnindexedHit>, ax_syntax::OutlineError> {
         let subject = Subject { file, language: OnceCell::new() };
         let is_due = || self.stop.is_due();
         let mut evaluation = Evaluation {
@@ -133,7 +140,16 @@ impl<'q> FileSearch<'q> {
             poller: &StopPoller::new(&is_due),
             max_lines: if self.options.count_only { 0 } else { self.options.max_lines_per_file },
         };
-        let Shown { lines: found, mut path_ranges } = evaluation.matches(&self.plan.root)?;
+        let Some(Shown { lines: mut found, mut path_ranges }) = evaluation.matches(&self.plan.root)
+        else {
+            return Ok(None);
+        };
+        if let Some(pattern) = &self.plan.structure {
+            found = super::structure::collect(pattern, subject.language(), file.text, &is_due)?;
+            if found.lines.is_empty() {
+                return Ok(None);
+            }
+        }
         path_ranges.sort_unstable();
         path_ranges.dedup();
         let lines = if self.options.count_only {
@@ -142,7 +158,12 @@ impl<'q> FileSearch<'q> {
             show_text(file.text, &found, &self.options)
         };
         let num_matched_lines = found.lines.len() as u64;
-        Some(UnindexedHit { language: subject.language(), lines, num_matched_lines, path_ranges })
+        Ok(Some(UnindexedHit {
+            language: subject.language(),
+            lines,
+            num_matched_lines,
+            path_ranges,
+        }))
     }
 }
 

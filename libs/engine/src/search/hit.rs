@@ -20,7 +20,7 @@ pub(super) struct Hit {
     pub(super) first_score: f32,
     pub(super) num_lines: u64,
     /// Index of the document's key in its segment, where keys are sorted.
-    key: u32,
+    pub(super) key: u32,
     /// The file result; `None` if matches are only being counted.
     pub(super) file: Option<Box<FileHit>>,
 }
@@ -131,7 +131,7 @@ impl Search<'_> {
         Ok(Some(Hit { candidate, first_score, num_lines, key, file }))
     }
 
-    fn file(
+    pub(super) fn file(
         &self,
         candidate: &Candidate,
         document: &Document<'_, '_>,

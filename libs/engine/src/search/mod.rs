@@ -29,10 +29,12 @@ mod order;
 mod page;
 pub(crate) mod path_filter;
 mod pike_vm;
+mod question;
 mod queue;
 mod required_bytes;
 mod scratch;
 mod snippets;
+pub(crate) mod structure;
 pub(crate) mod unindexed;
 
 use crate::{
@@ -55,7 +57,7 @@ use queue::{Candidate, Queue, Scored};
 use rayon::prelude::*;
 use scratch::{Scratch, Tally};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{
         Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, AtomicUsize, Ordering},
@@ -109,6 +111,10 @@ struct Search<'a> {
     /// Pool of unused buffers and DFA caches. Rebuilding the DFA states for each job would cost
     /// more than the job itself.
     idle: Mutex<Vec<Scratch>>,
+    /// For a question, each word's share of it.
+    word_shares: Vec<f32>,
+    /// The files that a structural search could not parse.
+    unparsed: Mutex<BTreeSet<String>>,
 }
 
 impl Snapshot {
@@ -141,6 +147,15 @@ impl Snapshot {
         if options.group_by.is_some() {
             (options.count_only, options.limit) = (true, usize::MAX);
         }
+        match query.shape.mode {
+            Some(ax_query::Mode::Question) => {
+                options.ranking = question::ranking(&options.ranking).into()
+            }
+            Some(ax_query::Mode::Structural) => {
+                options.ranking = structure::ranking(&options.ranking).into()
+            }
+            None => {}
+        }
         let mut search = Search {
             snapshot: self,
             plan: &plan,
@@ -155,6 +170,8 @@ impl Snapshot {
             core: Mutex::new(Some(core)),
             held: AtomicUsize::new(0),
             idle: Mutex::new(Vec::new()),
+            word_shares: Vec::new(),
+            unparsed: Mutex::default(),
         };
         let candidates = search.choose()?;
         search.verify(candidates)
@@ -185,8 +202,11 @@ impl<'a> Search<'a> {
         } else {
             CORES.share(num, job)?
         };
-        let scored;
+        let mut scored;
         (self.parts, scored) = chosen.into_iter().rev().map_while(|chosen| chosen).unzip();
+        if let Some(question) = &self.plan.question {
+            self.shortlist(question, &mut scored)?;
+        }
         Ok(match self.options {
             SearchOptions { count_only: true, .. } => Queue::ranked(scored, |_| {}),
             SearchOptions { sort: Sort::Relevance, limit: ..MAX_ROUND, .. } => {
@@ -207,7 +227,7 @@ impl<'a> Search<'a> {
         let (mut plan, chosen) =
             SegmentPlan::new(self.plan, part, self.stop, self.options.explain)?;
         let docs = if chosen.is_empty() { Vec::new() } else { chosen.to_vec() };
-        let scores = if docs.is_empty() || self.options.count_only {
+        let scores = if docs.is_empty() || self.options.count_only || self.plan.question.is_some() {
             vec![0.0; docs.len()]
         } else {
             let ranking = self.ranking()?;
@@ -238,7 +258,9 @@ impl<'a> Search<'a> {
             round = rest.len(); // every candidate is needed, so there is no need to sort yet
         }
         let mut turn = None;
-        let is_page = self.options.sort == Sort::Relevance && !self.options.count_only;
+        let is_page = self.options.sort == Sort::Relevance
+            && !self.options.count_only
+            && self.plan.question.is_none();
         let is_masked = self.snapshot.is_masked();
         let least = if is_masked { LEAST_MASKED_HITS } else { 0 };
         let is_enough =
@@ -367,6 +389,9 @@ impl<'a> Search<'a> {
             files: hit::into_file_hits(hits),
             more,
             timed_out: self.stopped.load(Ordering::Relaxed),
+            unparsed: std::mem::take(
+                &mut self.unparsed.lock().unwrap_or_else(PoisonError::into_inner),
+            ),
             num_candidates: tally.num_candidates,
             num_bytes_verified: tally.num_bytes,
             explanation: self.options.explain.then(|| Box::new(self.explanation())),

@@ -37,7 +37,10 @@ impl Scratch {
         Self {
             text_caches: (0..texts).map(|_| FinderCache::default()).collect(),
             file_caches: (0..files).map(|_| FinderCache::default()).collect(),
-            found: vec![Collected::default(); texts + plan.symbols.len()],
+            found: vec![
+                Collected::default();
+                texts + plan.symbols.len() + usize::from(plan.structure.is_some())
+            ],
             merged: Collected::default(),
             path_ranges: Vec::new(),
             snippets: Snippets::default(),

@@ -143,6 +143,11 @@ pub(crate) struct DocSyntaxRanges {
 }
 
 impl DocSyntaxRanges {
+    /// Returns each definition's range from its name to its end, sorted by start.
+    pub(crate) fn extents(&self) -> &[Range<u32>] {
+        &self.extents
+    }
+
     fn read(mut rest: &[u8]) -> Option<Self> {
         let num = leb128::read(&mut rest)? as usize;
         let (mut extents, mut prose, mut at) = (Vec::new(), Vec::new(), 0u32);

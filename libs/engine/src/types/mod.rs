@@ -240,6 +240,8 @@ pub struct SearchOutcome {
     pub more: bool,
     /// Whether the search stopped early because of its deadline or a cancellation.
     pub timed_out: bool,
+    /// The files that a structural search could not parse, as `REPO:PATH`.
+    pub unparsed: std::collections::BTreeSet<String>,
     /// The number of documents whose text was verified.
     pub num_candidates: u64,
     /// The number of text bytes that were verified.

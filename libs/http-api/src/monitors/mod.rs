@@ -1,7 +1,7 @@
 //! `/api/v1/monitors`: manages monitors, and shows their events.
 
 pub(crate) mod feed;
-mod owned;
+pub(crate) mod owned;
 pub(crate) mod saved;
 
 use crate::{
@@ -67,7 +67,7 @@ pub(super) async fn add(
     let new: NewMonitor = parse_json_body(request, example).await?;
     let name = owned::check_name(&new.name, &new.query)?;
     let (query, _) =
-        call.root.history_query(&new.query).await.map_err(|fault| fault.in_field("query"))?;
+        call.root.monitor_query(&new.query).await.map_err(|fault| fault.in_field("query"))?;
     let (targets, owner) = (targets(&call, &new)?, call.caller.as_owner());
     require_cluster(&call)?.require_history().await?;
     let build = |id, number: u64, old: Option<Monitor>| {
@@ -190,7 +190,7 @@ async fn problem(call: &CallerContext, monitor: &Monitor) -> Option<String> {
     }
     // Only the removal of a set can make a stored query invalid.
     if monitor.query.to_ascii_lowercase().contains("set:")
-        && let Err(fault) = call.root.history_query(&monitor.query).await
+        && let Err(fault) = call.root.monitor_query(&monitor.query).await
     {
         return Some(fault.message);
     }

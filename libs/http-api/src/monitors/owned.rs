@@ -18,7 +18,7 @@ const MAX_RECORDS: usize = 10_000;
 /// How long to wait for this node's copy of the records to load, or to include a change.
 const SEEN_WITHIN: Duration = Duration::from_secs(5);
 
-pub(super) trait Owned: Replicated {
+pub(crate) trait Owned: Replicated {
     const NOUN: &'static str;
     fn table(view: &ClusterView) -> &Table<Self>;
     /// Returns `None` for a tombstone.
@@ -50,7 +50,7 @@ macro_rules! owned {
 owned!(Monitor, "monitor", monitors);
 owned!(SavedSearch, "saved search", saved_searches);
 
-pub(super) async fn rows<R: Owned>(view: Option<&ClusterView>) -> Result<Rows<R>, CodedError> {
+pub(crate) async fn rows<R: Owned>(view: Option<&ClusterView>) -> Result<Rows<R>, CodedError> {
     let Some(view) = view else { return Ok(Rows::default()) };
     tokio::time::timeout(SEEN_WITHIN, R::table(view).loaded()).await.map_err(|_| {
         CodedError::new(Code::CoordinationUnavailable, "the coordination store is unavailable")
@@ -58,7 +58,7 @@ pub(super) async fn rows<R: Owned>(view: Option<&ClusterView>) -> Result<Rows<R>
 }
 
 /// Checks whether the caller owns a record, or is an admin.
-pub(super) fn may_manage(call: &CallerContext, record: &impl Owned) -> bool {
+pub(crate) fn may_manage(call: &CallerContext, record: &impl Owned) -> bool {
     call.caller.owns(record.owner())
         || record.owner().is_some() && call.caller.require(Scope::Admin).is_ok()
 }

@@ -109,6 +109,23 @@ impl Query {
     }
 }
 
+/// Returns each owner in the CODEOWNERS file at `location`, with those of `paths` that it owns.
+pub fn owners_of_paths<'a>(
+    location: &str,
+    text: &'a str,
+    paths: &[&'a str],
+) -> Vec<(&'a str, Vec<&'a str>)> {
+    let mut owners: Vec<&str> = text.split_whitespace().filter(|word| is_owner(word)).collect();
+    owners.sort_by_cached_key(|owner| owner.to_ascii_lowercase());
+    owners.dedup_by(|a, b| a.eq_ignore_ascii_case(b));
+    let with_paths = |owner: &'a str| {
+        let rules = OwnedPaths::parse(&owner_rules(location, text, &owner.to_ascii_lowercase()));
+        let owned: Vec<_> = paths.iter().copied().filter(|path| rules.contains(path)).collect();
+        (!owned.is_empty()).then_some((owner, owned))
+    };
+    owners.into_iter().filter_map(with_paths).collect()
+}
+
 fn attach(expr: &mut Expr, by_owner: &HashMap<String, Arc<PathsByRepository>>) {
     match expr {
         Expr::And(members) | Expr::Or(members) => {

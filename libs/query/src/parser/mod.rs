@@ -117,7 +117,7 @@ fn parse_as(text: &str, limits: &Limits, is_history: bool) -> Result<Query, Quer
         return Err(QueryError::new(Empty, 0..text.len(), "the query has nothing to search for")
             .hint("enter a word, a \"phrase\", a /regex/ or a filter such as file:*.rs"));
     };
-    resolve(expr, parser.settings, limits)
+    resolve(expr, parser.settings, limits)?.check_subject(0..text.len())
 }
 
 fn too_long(num_bytes: usize, limits: &Limits) -> QueryError {

@@ -18,6 +18,7 @@
 mod change;
 mod corrections;
 mod expressions;
+mod free_text;
 mod location;
 mod other_forms;
 mod others;
@@ -26,6 +27,7 @@ mod relaxed;
 mod sentences;
 
 pub use corrections::corrections;
+pub use free_text::as_question;
 pub use location::{Location, location};
 pub use relaxed::{conditions, relaxed};
 
@@ -77,6 +79,12 @@ impl Interpretation {
     /// Maps the error's span back to the original input, `typed`. Only spans inside filters can be
     /// mapped, because the rest was rewritten.
     pub fn in_typed(&self, typed: &str, mut error: QueryError) -> QueryError {
+        if self.query.shape.mode.is_some() {
+            let marked = self.text.get(error.span.clone()).unwrap_or_default();
+            let start = typed.rfind(marked).filter(|_| !marked.is_empty());
+            error.span = start.map_or(0..typed.len(), |start| start..start + marked.len());
+            return error;
+        }
         let is_before = typed.get(..error.span.end) == self.text.get(..error.span.end);
         if !is_before {
             let moved = |at: usize| (at + typed.len()).saturating_sub(self.text.len());
@@ -93,6 +101,9 @@ impl Interpretation {
 ///
 /// Fails if the text is neither a valid query nor code.
 pub fn interpret(text: &str, limits: &Limits) -> Result<Interpretation, QueryError> {
+    if let Some(found) = free_text::with_mode(text, limits) {
+        return found;
+    }
     if let Some(found) = as_place(text, limits).filter(|_| !crate::history::mentions_history(text))
     {
         return found;

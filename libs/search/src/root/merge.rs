@@ -179,6 +179,15 @@ impl SummaryBuilder {
             let reason = "the deadline expired before all of the shard's files were searched";
             self.summary.missing.push(missing(shard, Code::QueryDeadline, reason));
         }
+        if of_shard.num_unparsable > 0 {
+            let (files, names) = (
+                ax_common::plural(of_shard.num_unparsable, "file"),
+                of_shard.unparsable.join(", "),
+            );
+            let reason =
+                format!("skipped {files} too large or too deeply nested to parse: {names}");
+            self.summary.missing.push(missing(shard, Code::NotParsed, &reason));
+        }
         if let Some(answer) = of_shard.answer {
             self.note(answer);
         }

@@ -16,6 +16,7 @@ mod owners;
 mod paging;
 mod permission_check;
 mod plugins;
+mod question;
 mod request;
 mod revision;
 mod search_plugins;
@@ -23,6 +24,7 @@ mod sets;
 mod shortlists;
 mod stale;
 mod stream;
+mod structure;
 mod suggestions;
 mod trend;
 mod unordered;
@@ -91,6 +93,8 @@ pub struct RootParts {
     pub plugins: Option<Plugins>,
     /// The source of git history, or `None` if history is not enabled.
     pub history: Option<Arc<dyn History>>,
+    /// The embedding and chat models.
+    pub models: Arc<ax_llm::Models>,
 }
 
 /// Searches all shards, each on a node that has it open. Cheap to clone.
@@ -115,24 +119,14 @@ struct Inner {
     resolvers: Resolvers,
     plugins: Option<Plugins>,
     history: Option<Arc<dyn History>>,
+    models: Arc<ax_llm::Models>,
 }
 
 impl Root {
     /// Creates a root. It cannot read any repository until it is given a [`Visibility`].
     pub fn new(parts: RootParts) -> Self {
-        let RootParts {
-            sharding,
-            generations,
-            limits,
-            hedge,
-            peers,
-            local,
-            remote,
-            query_log,
-            cluster,
-            plugins,
-            history,
-        } = parts;
+        let RootParts { sharding, generations, limits, hedge, peers, local, remote, .. } = parts;
+        let RootParts { query_log, cluster, plugins, history, models, .. } = parts;
         let inner = Inner {
             limits: ClusterLimits { sharding, generations, requests: limits },
             hedge,
@@ -152,6 +146,7 @@ impl Root {
             resolvers: Resolvers::new(limits.max_queued),
             plugins,
             history,
+            models,
         };
         Self { inner: Arc::new(inner), visibility: Visibility::nothing() }
     }
@@ -267,7 +262,8 @@ impl Root {
             let resolved = ResolvedSearch::of(request, parsed.query.clone(), limits, began)?;
             let resolved = self.expand_search(resolved).await?;
             let (others, place) = (parsed.others.clone(), parsed.place.clone());
-            let resolved = ResolvedSearch { typed, others, place, ..resolved };
+            let is_reranked = self.reranks(&resolved);
+            let resolved = ResolvedSearch { typed, others, place, is_reranked, ..resolved };
             Ok(ResolvedSearch { plugins: self.plugins_for_search(&resolved), ..resolved })
         };
         let resolved = resolving.await.inspect_err(|fault: &CodedError| {
@@ -341,10 +337,11 @@ impl Root {
         let max_bytes = self.inner.limits.requests.max_answer_bytes;
         let max_bytes = if reserved <= max_bytes { usize::MAX } else { max_bytes }; // everything fits: skip measuring
         let (mut files, cut) = best_files(replies, resolved.sort, resolved.bounds(max_bytes));
-        let advice = resolved.plugins.rank(&mut files, resolved).await;
+        let mut advice = Vec::from_iter(self.rerank(&mut files, resolved).await);
+        advice.extend(resolved.plugins.rank(&mut files, resolved).await);
         let cut = self.keep_closest(&mut files, resolved).await || cut;
         let size = |files: &[FileMatch]| files.iter().map(Message::encoded_len).sum::<usize>();
-        let is_changed = cut || resolved.plugins.num_ranked() > 0;
+        let is_changed = cut || resolved.is_reranked || resolved.plugins.num_ranked() > 0;
         let kept = if is_changed { size(&files) } else { reserved };
         reservation.release(reserved.saturating_sub(kept));
         reservation.grow(kept.saturating_sub(reserved))?; // rankers may add signals

@@ -32,8 +32,18 @@ impl Root {
         const PREFIX: &str = "type:diff ";
         let (typed, deadline) = (typed.trim(), self.deadline());
         let mut parsed = None;
-        if typed.is_empty() || ax_query::mentions_history(typed) {
+        if typed.is_empty()
+            || ax_query::mentions_history(typed)
+            || ax_query::Mode::split_off(typed).is_some()
+        {
             parsed = Some(query_parsing::interpret(typed, deadline).await?);
+        }
+        if let Some(mode) = parsed.as_ref().and_then(|it| it.query.shape.mode) {
+            let fault = CodedError::new(
+                ax_model::Code::QueryBadValue,
+                format!("{mode} cannot match commits"),
+            );
+            return Err(fault.hint("use words or a /regex/"));
         }
         let parsed = match parsed.filter(|parsed| parsed.query.shape.history.is_some()) {
             Some(parsed) => parsed,
@@ -45,9 +55,22 @@ impl Root {
         Ok((parsed.text.clone(), expanded.map_or_else(|| parsed.query.clone(), |it| it.query)))
     }
 
+    /// Like [`history_query`](Self::history_query), but rejects a fixed revision, which no push changes.
+    pub async fn monitor_query(&self, typed: &str) -> Result<(String, Arc<Query>), CodedError> {
+        let (text, query) = self.history_query(typed).await?;
+        if query.revision()?.is_some_and(|filter| filter.is_certain) {
+            let fault = CodedError::new(
+                ax_model::Code::QueryBadValue,
+                "a monitor cannot watch a fixed revision",
+            );
+            return Err(fault.hint("name a branch, as in branch:main"));
+        }
+        Ok((text, query))
+    }
+
     /// Lists the recent commits that a monitor would have matched.
     pub async fn preview_monitor(&self, typed: &str) -> Result<MonitorPreview, CodedError> {
-        let (text, query) = self.history_query(typed).await?;
+        let (text, query) = self.monitor_query(typed).await?;
         if !self.has_history() {
             return Err(disabled());
         }

@@ -46,6 +46,8 @@ pub(super) struct ResolvedSearch {
     pub(super) sort: Sort,
     /// Whether the query searches for symbol definitions.
     pub(super) asks_names: bool,
+    /// Whether an embedding model reorders the best files.
+    pub(super) is_reranked: bool,
     /// The plugins that were active when the search started.
     pub(super) plugins: SearchPlugins,
     /// The CODEOWNERS rules, or `None` if the query has no `owner:` filter.
@@ -87,7 +89,9 @@ impl ResolvedSearch {
         Ok(Self {
             options,
             sort: if query.shape.history.is_some() { Sort::Recency } else { query.shape.sort },
-            asks_names: query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Sym { .. })),
+            is_reranked: false,
+            asks_names: query.shape.mode == Some(ax_query::Mode::Question)
+                || query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Sym { .. })),
             plugins: SearchPlugins::default(),
             owners: if query.owners().is_empty() { None } else { Some(SharedLookup::default()) },
             revision: query.revision()?.map(Arc::new),
@@ -129,7 +133,8 @@ impl ResolvedSearch {
 
     /// Checks whether one shard's files may be streamed before the other shards have responded.
     pub(super) fn is_unordered(&self) -> bool {
-        let is_bounded = self.options.max_lines > 0 || self.place.is_some();
+        let is_bounded =
+            self.options.max_lines > 0 || self.place.is_some() || self.query.shape.mode.is_some();
         self.options.all && self.sort == Sort::Relevance && !is_bounded && !self.is_revision()
     }
 
@@ -157,7 +162,8 @@ impl ResolvedSearch {
     /// need extra candidates, because the root picks the best ones.
     pub(super) fn num_candidates(&self) -> u32 {
         let of_place = if self.place.is_some() { PLACE_CANDIDATES } else { 0 };
-        self.options.limit.max(of_place).max(self.plugins.num_ranked())
+        let reranked = if self.is_reranked { super::question::NUM_RERANKED } else { 0 };
+        self.options.limit.max(of_place).max(reranked).max(self.plugins.num_ranked())
     }
 
     /// Returns the maximum number of files or groups in the response.

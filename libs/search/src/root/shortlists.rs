@@ -24,7 +24,7 @@ const MAX_FIRST_ROUND: Duration = Duration::from_millis(250);
 
 /// Returns the length of each shard's shortlist, or `None` if shards should return full pages.
 pub(super) fn length(resolved: &ResolvedSearch, num_shards: u32) -> Option<u32> {
-    if num_shards < MIN_SHARDS {
+    if num_shards < MIN_SHARDS || resolved.query.shape.mode == Some(ax_query::Mode::Question) {
         return None;
     }
     let is_page = !resolved.options.all

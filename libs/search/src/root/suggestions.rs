@@ -48,6 +48,13 @@ impl Root {
             advice.extend(self.about_history(&resolved.query));
             return Summary { advice, ..summary };
         }
+        if resolved.query.shape.mode.is_some() {
+            advice.extend(self.about_structure(&resolved.query).await);
+            if is_empty {
+                advice.extend(self.about_imports(&resolved.query, &summary.version).await);
+            }
+            return Summary { advice, ..summary };
+        }
         if is_empty {
             advice.extend(resolved.plugins.about_labels());
             variants.extend(relaxed(&resolved.typed, resolved.written_query()));
@@ -66,6 +73,17 @@ impl Root {
         if is_empty && advice.len() == notes.len() {
             let query = resolved.written_query();
             advice.extend(self.nothing_helps(query, resolved.deadline, is_tried).await);
+        }
+        if let Some(query) = ax_query::as_question(&resolved.typed, is_empty)
+            .filter(|_| !resolved.options.count_only)
+        {
+            let deadline = resolved.deadline.min(Instant::now() + self.time_for_variants());
+            if !is_empty || self.count(&query, deadline).await.is_none_or(|it| !it.is_nothing()) {
+                advice.push(Advice {
+                    text: "As a question, in which every word is optional:".to_owned(),
+                    query,
+                });
+            }
         }
         if is_empty {
             let imports = self.about_imports(&resolved.query, &summary.version);

@@ -162,6 +162,7 @@ fn root_with_shards(
         cluster: None,
         plugins: None,
         history: None,
+        models: Default::default(),
         query_log: QueryLog::default(),
         sharding: Sharding::first(num_shards),
         generations: GenerationWatch::fixed(Generations::first(num_shards)),

@@ -97,7 +97,8 @@ impl Root {
             query = expanded.query;
         }
         let (start, rest) = split_start(&query)?;
-        let query = Query { shape: OutputOptions::default(), ..rest };
+        let query =
+            Query { shape: OutputOptions { mode: rest.shape.mode, ..Default::default() }, ..rest };
         check_filters(&query)?;
         Ok(TrendSearch { query, start, times_ms, deadline })
     }

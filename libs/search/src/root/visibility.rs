@@ -48,6 +48,18 @@ impl Root {
         Self { inner: self.inner.clone(), visibility }
     }
 
+    /// Returns a root without the repositories that must not be sent to a model.
+    pub async fn for_models(&self) -> Result<Self, CodedError> {
+        if self.models().settings.exclude.is_empty() {
+            return Ok(self.clone());
+        }
+        let all = self.all_repositories().await?.repositories;
+        let allowed =
+            all.iter().map(|repo| repo.name.as_str()).filter(|name| self.models().allows(name));
+        let readable = self.visibility.readable.narrowed(allowed);
+        Ok(self.with_visibility(Visibility { readable, ..self.visibility.clone() }))
+    }
+
     /// Checks whether the caller may read the repository, or even learn that it exists.
     pub fn may_read(&self, name: &str) -> bool {
         self.visibility.readable.has(name)

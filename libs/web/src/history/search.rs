@@ -41,7 +41,7 @@ pub(crate) async fn show(
     let list = ax_telemetry::blocking(move || commits(&page, from)).await?;
     let next = address("/", &[("q", typed), ("limit", &most.min(limit + PAGE).to_string())]);
     let body = html! {
-        (layout::tabs(typed, Tab::Code))
+        (layout::tabs(typed, Tab::Code, visit.can_ask()))
         (suggestions::partial(&summary))
         @if summary.num_files > 0 { (export::links(typed, None)) }
         p class="sum" id="summary" {

@@ -121,6 +121,7 @@ impl<'a> Searcher<'a> {
         self.num_read += 1;
         self.num_bytes_read += text.len() as u64;
         let file = UnindexedFile { path: &path, text: &text, num_bytes, notebook_language };
-        Ok(self.search.search(file).map(|hit| Match { path, num_bytes, hit }))
+        let hit = self.search.search(file).map_err(|error| lacks(&format!("`{path}`: {error}")))?;
+        Ok(hit.map(|hit| Match { path, num_bytes, hit }))
     }
 }

@@ -68,7 +68,7 @@ async fn any_host_is_taken_and_only_named_origins() {
     let tools = list(&closed, None).await.json()["result"]["tools"].clone();
     let read_only =
         tools.as_array().unwrap().iter().filter(|it| it["annotations"]["readOnlyHint"] == true);
-    assert_eq!(read_only.count(), 11);
+    assert_eq!(read_only.count(), 12);
     assert_eq!(
         list(&closed, Some("http://search.example.org")).await.status,
         StatusCode::FORBIDDEN

@@ -57,6 +57,7 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, CodedError> {
     }
     settings.access = config.access_settings();
     settings.monitors = Some(config.monitors.clone());
+    settings.models = ax_llm::Models::new(config.models.clone()).into();
     settings.mcp_origins.clone_from(&section.mcp_origins);
     settings.member_ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
     settings.manifest_dir = Some(backends::manifest_folder(config).map_err(|error| error.fault)?);

@@ -18,6 +18,7 @@ mod damage;
 mod fencing;
 mod full_etcd;
 mod history_search;
+mod insight;
 mod lost_coordination;
 mod lost_end;
 mod lsp;

@@ -93,7 +93,12 @@ impl Root {
             let scanned = self.scan_targets(&search, &targets, reservation).await;
             let indexed = self.gather_files(&index_search(&search, &scanned), reservation).await?;
             let reserved = scanned.file_bytes + encoded_size(&indexed.files);
-            let response = self.combine(&search, &targets, indexed, scanned);
+            let mut response = self.combine(&search, &targets, indexed, scanned);
+            response
+                .summary
+                .get_or_insert_default()
+                .advice
+                .extend(self.about_structure(&search.query).await);
             reservation.grow(encoded_size(&response.files).saturating_sub(reserved))?;
             Ok(Attempt::Searched(Box::new(response)))
         })

@@ -32,7 +32,7 @@ async fn each_route_refuses_strangers_and_who_has_less_than_its_scope() {
         ("/plugins".to_owned(), "operator"),
         ("/export".to_owned(), "search"),
     ];
-    for page in "/ /symbols /files /name /file /file/image /tree /log /commit /compare /trend /part/lines /part/hover /part/facets /part/suggestions /account".split(' ') {
+    for page in "/ /symbols /files /name /file /file/image /tree /log /commit /compare /trend /ask /part/lines /part/hover /part/facets /part/suggestions /account".split(' ') {
         routes.push((page.to_owned(), "search"));
     }
     let for_operators = "repositories repositories/add repositories/remove repository connections \

@@ -68,7 +68,7 @@ async fn sessions(cluster: &mut Cluster) {
             ().serve_with_lifecycle(pipes, mode).await.unwrap(),
         ] {
             assert_eq!(client.peer_info().unwrap().protocol_version.to_string(), revision);
-            assert_eq!(client.list_all_tools().await.unwrap().len(), 11);
+            assert_eq!(client.list_all_tools().await.unwrap().len(), 12);
             sessions.push(Session { client, cursor: String::new(), seen: BTreeSet::new() });
         }
     }

@@ -13,7 +13,8 @@ use std::time::Duration;
 const VALUES: &str = "q=lock repo=shop id=shop path=a.rs branch=main blob= lang=rust connection=few \
     kind=function timeout=9s wait_for= after= symbol=lock col=4 shard=0 offset=0 snapshot=first member=nobody \
     rev=main base=HEAD cursor= since=2026-01-01 until=today interval=month \
-    plugin=secrets words=filter set=web root= commit=1111111111111111111111111111111111111111 in_repo=shop certainty=resolved";
+    plugin=secrets words=filter set=web root= commit=1111111111111111111111111111111111111111 in_repo=shop certainty=resolved \
+    pattern=lock replacement=hold filter=lang:rust report=markdown";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_server_answers_as_its_description_says() {
@@ -99,6 +100,7 @@ async fn the_server_answers_as_its_description_says() {
                 let status = if (is_of_access || method == "post" && path.ends_with("/plugins"))
                     && !answer.status().is_success()
                     || [
+                        "/ask",
                         "/replay",
                         "/{job}",
                         "/{task}",
@@ -266,8 +268,8 @@ async fn every_operation_that_changes_something_needs_the_token() {
     let description = server.api().get_ok("/api/v1/openapi.json", &[]).await.unwrap();
     let (http, mut num_refused) = (reqwest::Client::new(), 0);
     let paths = description["paths"].as_object().unwrap().iter();
-    let is_command = |path: &str| path.contains("/x/"); // it only searches
-    for (path, operations) in paths.filter(|it| !is_command(it.0)) {
+    let only_reads = |path: &str| path.contains("/x/") || path.ends_with("/ask");
+    for (path, operations) in paths.filter(|it| !only_reads(it.0)) {
         for (method, operation) in operations.as_object().unwrap().iter().filter(|it| it.0 != "get")
         {
             let url = format!("{}{}", server.api().base(), addresses(path, operation)[0]);

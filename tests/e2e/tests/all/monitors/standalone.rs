@@ -173,3 +173,33 @@ async fn dormant_branches_rewrites_and_discarding_merges_fire_the_right_events()
     server.kill_and_restart().await.unwrap();
     receiver.wait_for("/", "git no longer has").await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn monitor_of_a_branch_fires_for_commits_from_the_default_branch() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = Standalone::start(&folder.path().join("data"), &[]).await.unwrap();
+    let api = server.api();
+    for (query, is_valid) in [("watched branch:release", true), ("watched rev:main~0", false)] {
+        assert_eq!(
+            api.command(&["monitors", "add", &is_valid.to_string(), query])
+                .await
+                .unwrap()
+                .status
+                .success(),
+            is_valid
+        );
+    }
+    let repo = import(api, folder.path(), "shop").await;
+    repo.git(&["branch", "release"]).await.unwrap();
+    let commit = push(&repo, "new.py", "watched\n").await;
+    let is_indexed =
+        async || (api.count("watched").await? == 1).then_some(()).context("not indexed");
+    eventually(WITHIN, "the push is indexed", is_indexed).await.unwrap();
+    repo.git(&["branch", "-f", "release", "main"]).await.unwrap();
+    let events = async || {
+        Some(ax(api, "monitors show true").await["events"].to_string())
+            .filter(|it| it.contains(&commit))
+            .context("no event")
+    };
+    assert!(eventually(WITHIN, "the monitor fires", events).await.unwrap().contains("release"));
+}

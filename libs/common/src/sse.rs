@@ -19,7 +19,11 @@ pub struct SseParser {
 impl SseParser {
     /// Appends bytes to the buffer and returns any events that they complete.
     pub fn push(&mut self, bytes: &[u8]) -> Vec<SseEvent> {
-        self.buffer.extend_from_slice(bytes);
+        if bytes.contains(&b'\r') {
+            self.buffer.extend(bytes.iter().filter(|byte| **byte != b'\r'));
+        } else {
+            self.buffer.extend_from_slice(bytes);
+        }
         let mut events = Vec::new();
         let mut start = 0;
         while let Some(end) = find_blank_line(&self.buffer[start..]) {

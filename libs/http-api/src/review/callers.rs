@@ -1,0 +1,165 @@
+//! Finds the uses of a changed definition in other repositories.
+//!
+//! While the definition is still on the default branch, navigation resolves its references. Uses
+//! that are not resolved count only in files that also name the definition's class, module or
+//! repository, because `close` alone would match everywhere.
+
+use super::{
+    Review, code_line,
+    definitions::{Declared, declared},
+    whole_word,
+};
+use crate::parse_repo_name;
+use ax_api::{navigate::Certainty, review::CodeLine};
+use ax_model::CodedError;
+use ax_proto::search::{FileMatch, PlaceQuestion};
+use ax_query::{Atom, Expr, Matcher};
+use ax_query_node_search::{
+    navigation::{Cursor, ReferenceFilter},
+    root::NavigateOptions,
+};
+use std::collections::BTreeSet;
+
+const MAX_CALLERS: usize = 50;
+const MAX_REPOSITORIES: usize = 20;
+const FILES_PER_REPOSITORY: u32 = 100;
+
+impl Review<'_> {
+    pub(super) async fn callers(&self, old: &Declared) -> Result<Vec<CodeLine>, CodedError> {
+        let (name, mut callers) = (old.called_name(), Vec::new());
+        let (all, has_more) = self.other_files(whole_word([name], "")?, None).await?;
+        if all.is_empty() {
+            return Ok(callers);
+        }
+        let (related, _) =
+            self.other_files(whole_word([name], "")?, self.origin_words(old)?).await?;
+        let mut seen = BTreeSet::new();
+        let repos: Vec<_> = related
+            .iter()
+            .chain(&all)
+            .map(|file| &file.repo)
+            .filter(|it| seen.insert(*it))
+            .collect();
+        let (navigator, cursor) = (self.call.navigator(), self.indexed_definition(old).await);
+        let mut is_cut = has_more || repos.len() > MAX_REPOSITORIES;
+        for repo in repos.into_iter().take(MAX_REPOSITORIES) {
+            let filter = ReferenceFilter {
+                language: old.language.to_owned(),
+                repo: repo.clone(),
+                certainty: Certainty::Name,
+                max_per_file: 10,
+            };
+            let found = match &cursor {
+                Some(cursor) => navigator.references(cursor, &filter).await?,
+                None => {
+                    navigator
+                        .references_by_name(
+                            name,
+                            Some(String::new()),
+                            &filter,
+                            &self.navigate_options(),
+                        )
+                        .await?
+                }
+            };
+            self.note_missing(&found.summary);
+            is_cut |= found.summary.more;
+            for it in &found.files {
+                let has_namesake = old.container.is_none()
+                    && it.file.occurrences.iter().any(|it| it.is_definition);
+                let is_related = !has_namesake
+                    && related.iter().any(|file| file.repo == *repo && file.path == it.file.path);
+                for (line, certainty) in
+                    it.lines().filter(|(_, certainty)| is_related || *certainty > Certainty::Name)
+                {
+                    callers.push(CodeLine {
+                        certainty,
+                        ..code_line(repo, &it.file.path, line[0].line, &line[0].text)
+                    });
+                }
+            }
+        }
+        if old.container.as_deref() == Some(name) {
+            // Other uses of the class do not call its constructor.
+            callers.retain(|it| {
+                ["(", "<", ".new", "::new", ")", " {"]
+                    .iter()
+                    .any(|next| it.text.contains(&format!("{name}{next}")))
+            });
+        }
+        if is_cut && callers.is_empty() {
+            self.gap(format!(
+                "the name of {} is too common to check all of its uses",
+                old.full_name()
+            ));
+        }
+        callers.sort_by_key(|it| std::cmp::Reverse(it.certainty));
+        callers.truncate(MAX_CALLERS);
+        Ok(callers)
+    }
+
+    async fn other_files(
+        &self,
+        name: Expr,
+        also: Option<Expr>,
+    ) -> Result<(Vec<FileMatch>, bool), CodedError> {
+        let elsewhere = Matcher::whole(self.repo()).map(|it| Expr::Atom(Atom::Repo(it)).negate());
+        let conditions = [also, elsewhere].into_iter().flatten().chain([name]);
+        self.search(format!("{} branch:HEAD select:file", Expr::And(conditions.collect()))).await
+    }
+
+    /// Returns the words of which a caller probably has one. C has no such names.
+    fn origin_words(&self, old: &Declared) -> Result<Option<Expr>, CodedError> {
+        const GENERIC: [&str; 8] =
+            ["src", "lib", "pkg", "mod", "index", "main", "internal", "__init__"];
+        if old.container.is_none() && matches!(old.language, "C" | "C++") {
+            return Ok(None);
+        }
+        let project = self.repo().rsplit('/').next().unwrap_or_default();
+        let stem = old.path.rsplit_once('.').map_or(&*old.path, |it| it.0);
+        // In a workspace, a package is named after the folder that contains its sources.
+        let member = stem.split_once("/src/").and_then(|(folder, _)| folder.rsplit('/').next());
+        let package = member.or(stem.split('/').find(|part| !GENERIC.contains(part)));
+        let words = [project].into_iter().chain(package).chain(old.container.as_deref());
+        let words: Vec<_> =
+            words.flat_map(|word| [word.to_owned(), word.replace('-', "_")]).collect();
+        whole_word(words.iter().map(String::as_str), "i").map(Some)
+    }
+
+    async fn indexed_definition(&self, old: &Declared) -> Option<Cursor> {
+        let file = self
+            .call
+            .root
+            .file(&parse_repo_name(self.repo()).ok()?, &old.path, "", "")
+            .await
+            .ok()?;
+        let (path, text) = (old.path.clone(), file.text);
+        let all = ax_telemetry::blocking(move || declared(&path, &String::from_utf8_lossy(&text)))
+            .await
+            .ok()?
+            .ok()?;
+        let is_same = |it: &&Declared| {
+            it.name == old.called_name() && (it.container == old.container || it.name != old.name)
+        };
+        let found = all.iter().filter(is_same).min_by_key(|it| it.signature != old.signature)?;
+        let (repo, path, line) =
+            (self.repo().to_owned(), old.path.clone(), (*found.lines.start()).into());
+        let place = PlaceQuestion {
+            repo,
+            path,
+            line,
+            column: found.column,
+            blob: file.blob,
+            ..Default::default()
+        };
+        self.call.navigator().cursor(place, self.navigate_options()).await.ok()
+    }
+
+    fn navigate_options(&self) -> NavigateOptions {
+        NavigateOptions {
+            limit: FILES_PER_REPOSITORY,
+            timeout: self.time_left(),
+            ..Default::default()
+        }
+    }
+}

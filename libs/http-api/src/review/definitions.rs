@@ -1,0 +1,227 @@
+//! Lists a file's definitions with their signatures.
+
+use ax_syntax::{Budget, Definition, Kind, OutlineError};
+use regex::Regex;
+use std::{
+    ops::{Range, RangeInclusive},
+    sync::LazyLock,
+};
+
+const MAX_SIGNATURE_BYTES: usize = 4_000;
+const CONSTRUCTORS: [&str; 5] = ["__init__", "__new__", "__construct", "constructor", "initialize"];
+
+#[derive(Debug, Clone)]
+pub(super) struct Declared {
+    pub name: String,
+    pub container: Option<String>,
+    pub kind: Kind,
+    pub language: &'static str,
+    pub path: String,
+    /// From the name to the end of the body.
+    pub lines: RangeInclusive<u32>,
+    pub column: u32,
+    /// The declaration without its body, its value or its comments.
+    pub signature: String,
+}
+
+impl Declared {
+    pub fn full_name(&self) -> String {
+        self.container
+            .as_ref()
+            .map_or_else(|| self.name.clone(), |container| format!("{container}.{}", self.name))
+    }
+
+    /// Returns the name that callers write, which for a constructor is that of its class.
+    pub fn called_name(&self) -> &str {
+        self.container
+            .as_ref()
+            .filter(|_| CONSTRUCTORS.contains(&&*self.name))
+            .unwrap_or(&self.name)
+    }
+
+    pub fn is_function(&self) -> bool {
+        matches!(self.kind, Kind::Function | Kind::Method)
+    }
+
+    /// Checks whether the language prevents other repositories from using the definition.
+    pub fn is_private(&self) -> bool {
+        match self.language {
+            "Go" => !self.name.starts_with(char::is_uppercase),
+            "Rust" => {
+                self.signature.starts_with("pub(")
+                    || self.kind == Kind::Function && !self.signature.contains("pub ")
+            }
+            "C" => self.path.ends_with(".c") && self.signature.starts_with("static "),
+            _ => self.signature.starts_with("private "),
+        }
+    }
+
+    /// Returns the signature without the differences that cannot affect a caller.
+    pub fn comparable(&self) -> String {
+        static NOISE: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"(^func \()\w+ |([(,]) ?(?:mut|final) |@Deprecated |@Override ")
+                .expect("the regex is valid")
+        });
+        NOISE
+            .replace_all(&self.signature, "$1$2")
+            .trim_end_matches(',')
+            .replace(' ', "")
+            .replace(",)", ")")
+            .replace(",>", ">")
+            .replace(",]", "]")
+            .replace('\'', "\"")
+    }
+}
+
+pub(super) fn declared(path: &str, text: &str) -> Result<Vec<Declared>, OutlineError> {
+    let Some(language) = ax_syntax::detect(path, text.as_bytes()) else { return Ok(Vec::new()) };
+    let Some(outline) = ax_syntax::outline(language, text.as_bytes(), &Budget::default())? else {
+        return Ok(Vec::new());
+    };
+    let starts: Vec<usize> =
+        [0].into_iter().chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
+    let line_at = |offset: usize| starts.partition_point(|start| *start <= offset);
+    let (mut all, mut function_end) = (Vec::new(), 0);
+    for it in outline.definitions {
+        let line = line_at(it.start);
+        // Skip local definitions, and those in minified code.
+        if it.start < function_end
+            || it.kind == Kind::Module
+            || it.start - starts[line - 1] > MAX_SIGNATURE_BYTES
+        {
+            continue;
+        }
+        let is_function = matches!(it.kind, Kind::Function | Kind::Method);
+        function_end = if is_function { it.whole_end } else { function_end };
+        // In C, the return type is often on the line above the name.
+        let has_type_above = is_function
+            && it.start == starts[line - 1]
+            && line > 1
+            && matches!(language.name, "C" | "C++");
+        let signature = signature(
+            text,
+            starts[line - 1 - usize::from(has_type_above)],
+            &it,
+            &outline.prose,
+            language.name,
+        );
+        let lines = line as u32..=line_at(it.whole_end.saturating_sub(1)).max(line) as u32;
+        let column = text.get(starts[line - 1]..it.start).map_or(0, |before| before.chars().count())
+            as u32
+            + 1;
+        let Definition { name, container, kind, .. } = it;
+        all.push(Declared {
+            name,
+            container,
+            kind,
+            language: language.name,
+            path: path.to_owned(),
+            lines,
+            column,
+            signature,
+        });
+    }
+    Ok(all)
+}
+
+/// Reads from `start` until a body or a value begins outside all brackets.
+fn signature(
+    text: &str,
+    start: usize,
+    it: &Definition,
+    prose: &[Range<usize>],
+    language: &str,
+) -> String {
+    let (is_function, mut found, mut depth) =
+        (matches!(it.kind, Kind::Function | Kind::Method), String::new(), 0);
+    for (at, c) in
+        text[start..].char_indices().take(MAX_SIGNATURE_BYTES).map(|(at, c)| (start + at, c))
+    {
+        if let Some(range) = prose
+            .get(prose.partition_point(|range| range.end <= at))
+            .filter(|range| range.start <= at)
+        {
+            found.extend((!b"/#-`".contains(&text.as_bytes()[range.start])).then_some(c));
+            continue;
+        }
+        let is_type = language == "Go" && text[at..].starts_with("{}") && !found.ends_with(' ');
+        let is_end = match c {
+            '\n' if language == "Rust" && is_function => false,
+            '{' => !is_type && !found.trim_end().ends_with(':'),
+            ';' | '}' | ')' => true,
+            '\n' => !is_continued(&text[at..], is_function) && !found.trim_end().ends_with('='),
+            ':' => is_function && language == "Python",
+            // An arrow function has its parameters after the equals sign.
+            '=' => {
+                if is_function {
+                    found.contains(')')
+                } else {
+                    it.kind != Kind::Type
+                }
+            }
+            ',' => matches!(it.kind, Kind::Field | Kind::Variant) && language != "Go",
+            ' ' | '\t' => it.kind == Kind::Macro,
+            _ => false,
+        };
+        if at >= it.end && depth == 0 && is_end {
+            break;
+        }
+        if at >= it.end {
+            let opens = "([{".contains(c)
+                || c == '<'
+                    && found.ends_with(char::is_alphanumeric)
+                    && !text[at..].starts_with("<<");
+            let closes = ")]}".contains(c)
+                || c == '>' && !found.ends_with(['-', '=']) && found.contains('<');
+            depth = (depth + i32::from(opens) - i32::from(closes)).max(0);
+        }
+        found.push(c);
+        // An earlier definition on the same line is not part of this one.
+        if at < it.start && (matches!(c, '{' | ';' | '}') || c == ',' && it.kind == Kind::Variant) {
+            found.clear();
+        }
+    }
+    found.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Checks whether the next line is still part of a signature.
+fn is_continued(rest: &str, is_function: bool) -> bool {
+    let starts: &[&str] = if is_function { &["->", "throws ", "(", "where"] } else { &["|", "&"] };
+    starts.iter().any(|start| rest.trim_start().starts_with(start))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn signatures_exclude_bodies_values_and_comments() {
+        for (path, text, expected) in [
+            (
+                "a.py",
+                "def f(a, # why\n  b='):') -> int: return 1\nMAX = 3\n",
+                "def f(a, b='):') -> int|MAX",
+            ),
+            (
+                "a.go",
+                "package a\nfunc (s *S) F(a int) interface{} { return 1 }\n",
+                "func (s *S) F(a int) interface{}",
+            ),
+            (
+                "a.rs",
+                "pub struct S { pub a: M<u8, u8>, b: u8 }\npub fn f() -> I<T = u8> { 1 }\n",
+                "pub struct S|pub a: M<u8, u8>|b: u8|pub fn f() -> I<T = u8>",
+            ),
+            ("a.ts", "type T =\n  | 1\n  | 2;\n", "type T = | 1 | 2"),
+            ("a.rs", "fn f<T>()\nwhere\n  T: A\n{}\n", "fn f<T>() where T: A"),
+            ("a.c", "#define N 3\nint\nf(void)\n{\n}\n", "#define N|int f(void)"),
+            ("a.ts", "export const f = ({ a }: P) => a + 1;\n", "export const f = ({ a }: P)"),
+            (
+                "A.java",
+                "class A {\n  void f(int a)\n    throws E { g(); }\n}\n",
+                "class A|void f(int a) throws E",
+            ),
+        ] {
+            let found = super::declared(path, text).unwrap().into_iter().map(|it| it.signature);
+            assert_eq!(found.collect::<Vec<_>>().join("|"), expected);
+        }
+    }
+}

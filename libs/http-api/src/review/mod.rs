@@ -1,0 +1,250 @@
+//! Reviews a change. `docs/guides/review.md` is the user guide.
+//!
+//! Only the diff is essential. If any other step fails or runs out of time, the report says so in
+//! its gaps. All reads use the caller's permissions.
+
+mod callers;
+mod changed_file;
+mod definitions;
+mod interface;
+mod monitors;
+mod reviewers;
+mod route;
+mod secrets;
+mod test_references;
+
+pub(crate) use route::{PARAMETERS, route};
+
+use crate::{
+    CallerContext,
+    history::{DiffQuery, RepoHistory},
+};
+use ax_api::{
+    history::DiffBody,
+    review::{CodeLine, ReviewBody},
+};
+use ax_model::CodedError;
+use ax_proto::search::{FileMatch, HistoryRequest, SearchOptions, Summary};
+use ax_query::{Atom, Expr, Field, Pattern};
+use changed_file::ChangedFile;
+use futures::future::BoxFuture;
+use parking_lot::Mutex;
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
+
+const MAX_FILES: usize = 1_000;
+const MAX_DIFF_BYTES: usize = 32 << 20;
+const MAX_DEFINITIONS: usize = 300;
+
+struct Review<'a> {
+    call: &'a CallerContext,
+    history: RepoHistory<'a>,
+    files: Vec<ChangedFile>,
+    deadline: Instant,
+    gaps: Mutex<BTreeSet<String>>,
+}
+
+/// Reviews the changes in `[repo, base, head]` since the two revisions diverged.
+pub fn review<'a>(
+    call: &'a CallerContext,
+    range: [&'a str; 3],
+) -> BoxFuture<'a, Result<ReviewBody, CodedError>> {
+    let time = Duration::from_secs(30).min(call.root.limits().max_timeout);
+    Box::pin(async move { Ok(report(call, range, time).await?.0) })
+}
+
+async fn report(
+    call: &CallerContext,
+    [repo, base, head]: [&str; 3],
+    time: Duration,
+) -> Result<(ReviewBody, Vec<ChangedFile>), CodedError> {
+    let (deadline, history) = (Instant::now() + time, RepoHistory::open(call, repo).await?);
+    let mut review = Review { call, history, files: Vec::new(), deadline, gaps: Mutex::default() };
+    let diff = review.read_diff(base, head).await?;
+    let (base, head) = (diff.base.clone().unwrap_or_default(), diff.commit.id.clone());
+    review.parse_files(&base).await;
+    let mut body = ReviewBody {
+        repo: review.repo().to_owned(),
+        base,
+        head,
+        num_files: diff.num_files,
+        ..Default::default()
+    };
+    body.secrets = review.files.iter().flat_map(secrets::added).collect();
+    body.monitors = review.step("monitors", Box::pin(review.monitors(&diff))).await;
+    body.reviewers = review.step("code owners", Box::pin(review.owners())).await;
+    let mut changes = interface::changes(&review.files);
+    review.truncate(&mut changes, MAX_DEFINITIONS, "changed definitions were checked for callers");
+    for (old, mut change) in changes {
+        change.callers = review.step("callers", Box::pin(review.callers(old))).await;
+        body.interface_changes.push(change);
+    }
+    body.changed_code = review.step("tests", Box::pin(review.changed_code(&body.head))).await;
+    body.reviewers.extend(review.step("authors", Box::pin(review.earlier_authors(&diff))).await);
+    body.gaps = review.gaps.into_inner().into_iter().collect();
+    Ok((body, review.files))
+}
+
+impl Review<'_> {
+    /// Reads the changed files into `files`, and returns the rest of the diff.
+    async fn read_diff(&mut self, base: &str, rev: &str) -> Result<DiffBody, CodedError> {
+        let (mut cursor, mut num_bytes) = (String::new(), 0);
+        loop {
+            let mut page = self
+                .history
+                .diff(DiffQuery { rev, base, merge_base: true, path: "", cursor: &cursor })
+                .await?;
+            num_bytes += page
+                .files
+                .iter()
+                .flat_map(|it| &it.hunks)
+                .flat_map(|it| &it.lines)
+                .map(String::len)
+                .sum::<usize>();
+            self.files.extend(
+                page.files.drain(..).map(|diff| ChangedFile { diff, ..Default::default() }),
+            );
+            let Some(next) = page.next.take() else { return Ok(page) };
+            if self.files.len() >= MAX_FILES
+                || num_bytes > MAX_DIFF_BYTES
+                || Instant::now() >= self.deadline
+            {
+                self.gap(format!(
+                    "only {} of the {} changed files were read",
+                    self.files.len(),
+                    page.num_files
+                ));
+                return Ok(page);
+            }
+            cursor = next;
+        }
+    }
+
+    async fn parse_files(&mut self, base: &str) {
+        for number in 0..self.files.len() {
+            if let Some(parsed) =
+                self.step("definitions", Box::pin(self.parse_file(&self.files[number], base))).await
+            {
+                self.files[number] = parsed;
+            }
+        }
+    }
+
+    async fn parse_file(
+        &self,
+        file: &ChangedFile,
+        base: &str,
+    ) -> Result<Option<ChangedFile>, CodedError> {
+        let (path, diff) = (file.path(), file.diff.clone());
+        let is_source = ax_syntax::detect(path, b"").is_some_and(|it| it.has_definitions());
+        // A package called `testing` usually has helpers that other repositories use.
+        let is_test = ax_engine::is_test_path(&path.replace("testing", "_"));
+        let has_no_text_change = ["only line endings", "an image", "not text"]
+            .iter()
+            .any(|it| diff.omitted.contains(it));
+        if !diff.omitted.is_empty() && !has_no_text_change {
+            self.gap(format!("{path} was not read: {}", diff.omitted));
+        }
+        if !is_source || !diff.omitted.is_empty() || is_test {
+            return Ok(None);
+        }
+        let request = HistoryRequest {
+            repo: self.repo().into(),
+            commit: base.into(),
+            path: diff.old_path.clone(),
+            ..Default::default()
+        };
+        let old = if diff.old_path.is_empty() {
+            Default::default()
+        } else {
+            self.call.root.ask_history(request).await?.text
+        };
+        let parsed = ax_telemetry::blocking(move || {
+            ChangedFile::parse(diff, &String::from_utf8_lossy(&old))
+        })
+        .await?;
+        Ok(parsed.inspect_err(|error| self.gap(format!("{path}: {error}"))).ok())
+    }
+
+    /// Runs a step within the deadline. A failure becomes a gap and an empty result.
+    async fn step<T: Default>(
+        &self,
+        subject: &str,
+        work: BoxFuture<'_, Result<T, CodedError>>,
+    ) -> T {
+        let is_in_time = || Instant::now() < self.deadline;
+        let result = if is_in_time() {
+            tokio::time::timeout(self.time_left(), work).await.ok()
+        } else {
+            None
+        };
+        let reason = match result.filter(|_| is_in_time()) {
+            Some(Ok(value)) => return value,
+            Some(Err(fault)) => fault.message,
+            None => "the deadline expired; raise the timeout".to_owned(),
+        };
+        self.gap(format!("not all {subject} were checked: {reason}"));
+        T::default()
+    }
+
+    /// Returns the first files that match, and whether there are more.
+    async fn search(&self, query: String) -> Result<(Vec<FileMatch>, bool), CodedError> {
+        let (root, timeout_ms) = (&self.call.root, self.time_left().as_millis() as u32);
+        let (limit, max_lines_per_file) =
+            (root.limits().max_limit.min(1_000), root.limits().max_lines_per_file);
+        let found = root
+            .search_auxiliary(
+                &query,
+                SearchOptions { limit, timeout_ms, max_lines_per_file, ..Default::default() },
+            )
+            .await?;
+        let summary = found.summary.unwrap_or_default();
+        self.note_missing(&summary);
+        Ok((found.files, summary.more))
+    }
+
+    fn note_missing(&self, summary: &Summary) {
+        summary
+            .missing
+            .iter()
+            .for_each(|it| self.gap(format!("a search was partial: {}", it.reason)));
+    }
+
+    fn truncate<T>(&self, items: &mut Vec<T>, limit: usize, what: &str) {
+        if items.len() > limit {
+            self.gap(format!("only {limit} of the {} {what}", items.len()));
+            items.truncate(limit);
+        }
+    }
+
+    fn gap(&self, text: String) {
+        self.gaps.lock().insert(text);
+    }
+
+    fn repo(&self) -> &str {
+        &self.history.repo.name
+    }
+
+    fn time_left(&self) -> Duration {
+        self.deadline.saturating_duration_since(Instant::now())
+    }
+}
+
+/// Matches any of the words in a file's content. `flag` is `i` to ignore case.
+fn whole_word<'a>(
+    words: impl IntoIterator<Item = &'a str>,
+    flag: &str,
+) -> Result<Expr, CodedError> {
+    let words = words.into_iter().map(regex::escape).collect::<Vec<_>>().join("|");
+    let pattern = Pattern::regex(&format!(
+        r"(?-i)(?-u:\b{{start-half}})(?{flag}:{words})(?-u:\b{{end-half}})"
+    ))?;
+    Ok(Expr::Atom(Atom::Text { pattern, field: Field::Content }))
+}
+
+fn code_line(repo: &str, path: &str, line: u64, text: &str) -> CodeLine {
+    let text = format!("{:.160}", secrets::masked(text.trim()));
+    CodeLine { repo: repo.to_owned(), path: path.to_owned(), line, text, ..Default::default() }
+}

@@ -1,0 +1,199 @@
+//! `/api/v1/rewrite`, which turns all matches of a pattern into one patch per repository.
+
+mod replace;
+
+use crate::{CallerContext, HttpError, HttpState, history::RepoHistory, parse_repo_name};
+use ax_api::{
+    params::Params,
+    patch,
+    rewrite::{RepositoryPatch, RewriteBody},
+};
+use ax_model::{Code, CodedError};
+use ax_proto::search::{FileMatch, SearchOptions, SearchRequest};
+use ax_query::{Atom, Expr, Field, Matcher, Mode, Pattern, Query, Select, Sort};
+use ax_query_node_search::{query_parsing, root::Root};
+use ax_telemetry::blocking;
+use axum::{Json, extract::RawQuery};
+use replace::{MAX_BYTES, Replacer, Rewritten};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+pub(crate) const PARAMETERS: &[&str] = &["pattern", "replacement", "regex", "filter", "timeout"];
+const MAX_FILES: u32 = 5_000;
+const NARROW: &str = "select fewer files with a filter, such as repo:NAME or -file:PATH";
+
+pub(crate) async fn rewrite(
+    state: CallerContext,
+    RawQuery(raw): RawQuery,
+) -> Result<Json<RewriteBody>, HttpError> {
+    let (params, root) = (Params::strict(raw.as_deref(), PARAMETERS)?, &state.root);
+    let time = time_limit(root, &params)?;
+    let (deadline, query) = (Instant::now() + time, build_query(root, &params).await?);
+    let (parsed, source) = (query.clone(), params.text("pattern").to_owned());
+    let replacement = params.given("replacement")?.replace("\r\n", "\n");
+    let replacer = blocking(move || Replacer::new(&parsed, &source, replacement))
+        .await
+        .map_err(CodedError::from)??;
+    let (files, notes) = all_files(root, &query, time).await?;
+    let mut job = Job { state: &state, replacer: Arc::new(replacer), deadline, num_bytes: 0 };
+    let mut repositories = Vec::new();
+    for files in files.chunk_by(|a, b| a.repo == b.repo) {
+        repositories.push(job.repository(files).await?);
+    }
+    repositories.retain(|it| !it.files.is_empty());
+    Ok(Json(RewriteBody { repositories, notes }))
+}
+
+/// Returns the `timeout` of a request that does much more than one search.
+pub(crate) fn time_limit(root: &Root, params: &Params) -> Result<Duration, CodedError> {
+    let given = Some(params.duration("timeout")?).filter(|it| !it.is_zero());
+    Ok(given.unwrap_or(Duration::from_secs(60)).min(root.limits().max_timeout))
+}
+
+async fn build_query(root: &Root, params: &Params) -> Result<Query, CodedError> {
+    let source = params.required("pattern")?;
+    let mut query = if params.switch("regex")? {
+        Pattern::regex(source)?;
+        let pattern = Pattern::regex(&format!("(?-i){source}"))?;
+        Query::of(Expr::Atom(Atom::Text { pattern, field: Field::Content }))
+    } else {
+        Query::with_mode(Mode::Structural, source)
+    };
+    if !params.text("filter").trim().is_empty() {
+        let filter = query_parsing::parse(params.text("filter"), root.deadline()).await?;
+        let has_word = filter
+            .atoms()
+            .iter()
+            .any(|(atom, _)| matches!(atom, Atom::Text { field: Field::Either, .. }));
+        if has_word || filter.shape != Default::default() || filter.case == ax_query::CaseMode::No {
+            let fault = CodedError::new(
+                Code::QueryBadValue,
+                "only filters can select the files of a rewrite",
+            );
+            return Err(fault
+                .in_field("filter")
+                .hint("use filters such as repo:, file:, lang: or content:"));
+        }
+        query.case = filter.case;
+        query.expr = Expr::all([query.expr.clone(), filter.expr.clone()]).unwrap_or(query.expr);
+    }
+    (query.shape.select, query.shape.sort) = (Select::File, Sort::Path);
+    let has_branch = query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Branch(_)));
+    Ok(query.and(Matcher::head().filter(|_| !has_branch).map(Atom::Branch)))
+}
+
+/// Returns every matching file and the search's notes, or fails if any file may be missing.
+async fn all_files(
+    root: &Root,
+    query: &Query,
+    time: Duration,
+) -> Result<(Vec<FileMatch>, Vec<String>), CodedError> {
+    let limit = MAX_FILES.min(root.limits().max_limit);
+    let options =
+        Some(SearchOptions { limit, timeout_ms: time.as_millis() as u32, ..Default::default() });
+    let found = root
+        .search(SearchRequest { query: query.to_string(), options, ..Default::default() })
+        .await;
+    let found = found.map_err(|fault| CodedError { span: None, ..fault })?;
+    let summary = found.summary.unwrap_or_default();
+    let importing = root.about_imports(query, &summary.version).await.map(|it| it.text);
+    if let Some(reason) = summary.missing.first().map(|it| it.reason.clone()).or(importing) {
+        return Err(refused(
+            format!("the search was partial: {reason}"),
+            "try again later, raise the timeout, or select fewer files",
+        ));
+    } else if summary.more {
+        return Err(refused(format!("more than {limit} files match"), NARROW));
+    }
+    Ok((
+        found.files,
+        summary.advice.into_iter().filter(|it| it.query.is_empty()).map(|it| it.text).collect(),
+    ))
+}
+
+struct Job<'a> {
+    state: &'a HttpState,
+    replacer: Arc<Replacer>,
+    deadline: Instant,
+    num_bytes: usize,
+}
+
+impl Job<'_> {
+    async fn repository(&mut self, files: &[FileMatch]) -> Result<RepositoryPatch, CodedError> {
+        let FileMatch { repo, commit, branches, .. } = &files[0];
+        let history = RepoHistory::open(self.state, repo).await?;
+        let shared = history
+            .repo
+            .branches
+            .iter()
+            .find(|it| files.iter().all(|file| file.branches.contains(&it.name)));
+        if shared.is_none() && !branches.is_empty() {
+            return Err(refused(
+                format!("the matches in {repo} are on different branches"),
+                "select one branch, as in branch:^NAME$",
+            ));
+        }
+        let commit = shared.map_or(commit, |branch| &branch.commit).clone();
+        let mut all = RepositoryPatch { repo: repo.clone(), commit, ..Default::default() };
+        for file in files {
+            let Rewritten { diff, num_edits, warnings } = self.file(&history, file).await?;
+            all.warnings.extend(
+                warnings
+                    .iter()
+                    .map(|(line, text)| format!("{}:{line}: this replacement {text}", file.path)),
+            );
+            if diff.hunks.is_empty() {
+                continue;
+            }
+            let hunks = diff
+                .hunks
+                .iter()
+                .flat_map(|it| [patch::hunk_header(it)].into_iter().chain(it.lines.clone()));
+            all.patch
+                .extend(patch::file_header(&diff).into_iter().chain(hunks).map(|line| line + "\n"));
+            all.num_edits += num_edits;
+            all.files.push(diff);
+            if self.num_bytes + all.patch.len() > MAX_BYTES {
+                return Err(refused("the patches exceed 32 MiB".to_owned(), NARROW));
+            }
+        }
+        self.num_bytes += all.patch.len();
+        Ok(all)
+    }
+
+    async fn file(
+        &self,
+        history: &RepoHistory<'_>,
+        found: &FileMatch,
+    ) -> Result<Rewritten, CodedError> {
+        let FileMatch { repo, path, commit, branches, blob, .. } = found;
+        let file = match commit.as_str() {
+            "" => {
+                self.state
+                    .root
+                    .file(
+                        &parse_repo_name(repo)?,
+                        path,
+                        branches.first().map_or("", String::as_str),
+                        "",
+                    )
+                    .await?
+            }
+            commit => history.file(commit, path).await?,
+        };
+        if file.blob != *blob {
+            return Err(refused(format!("{repo}:{path} changed during the rewrite"), "try again"));
+        }
+        let (replacer, name, deadline) = (self.replacer.clone(), path.clone(), self.deadline);
+        let applied = blocking(move || replacer.apply(&name, &file, deadline)).await?;
+        applied.map_err(|reason| {
+            refused(format!("cannot rewrite {repo}:{path}, because {reason}"), NARROW)
+        })
+    }
+}
+
+fn refused(message: String, hint: &str) -> CodedError {
+    CodedError::new(Code::RewriteRefused, message).hint(hint)
+}

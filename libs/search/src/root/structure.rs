@@ -1,0 +1,52 @@
+//! Describes how a structural pattern was parsed, and which languages were searched.
+
+use super::Root;
+use ax_proto::search::Advice;
+use ax_query::{Mode, Query};
+use ax_syntax::StructuralPattern;
+use std::sync::Arc;
+
+/// A query without `lang:` has many readings. These languages are described first.
+const COMMON: [&str; 10] =
+    ["Python", "JavaScript", "TypeScript", "Go", "Java", "Rust", "C", "C++", "C#", "Ruby"];
+const MAX_TREE_CHARS: usize = 300;
+
+impl Root {
+    pub(super) async fn about_structure(&self, query: &Arc<Query>) -> Option<Advice> {
+        let query = query.subject(Mode::Structural).map(|_| query.clone())?;
+        let text =
+            ax_telemetry::blocking(move || describe(&ax_engine::structural_pattern(&query)?));
+        Some(Advice { text: text.await.ok()??, query: String::new() })
+    }
+}
+
+fn describe(pattern: &StructuralPattern) -> Option<String> {
+    let mut all: Vec<_> = pattern.readings().collect();
+    all.sort_by_key(|it| {
+        (
+            COMMON.iter().position(|name| *name == it.language.name).unwrap_or(COMMON.len()),
+            it.language.group,
+        )
+    });
+    let (first, tree) = all.iter().find_map(|it| Some((it.language, it.tree?)))?;
+    let more = if tree.chars().count() > MAX_TREE_CHARS { "…" } else { "" };
+    let mut text = format!("Parsed in {} as {tree:.MAX_TREE_CHARS$}{more}.", first.name);
+    let has_rust = all.iter().any(|it| it.language.name == "Rust" && it.tree.is_some());
+    all.retain(|it| !it.language.counts_as(first) && it.language.group.is_none());
+    let invalid: Vec<_> =
+        all.iter().filter(|it| it.tree.is_none()).map(|it| it.language.name).collect();
+    if all.len() > invalid.len() {
+        let others = ax_common::plural(all.len() - invalid.len(), "other language");
+        text += &format!(" Also searched {others} with a grammar; add lang: to choose one.");
+    }
+    if !invalid.is_empty() {
+        text += &format!(
+            " Not searched, because the pattern is invalid there: {}.",
+            invalid.join(", ")
+        );
+    }
+    if has_rust {
+        text += " The arguments of Rust macros are not searched as code.";
+    }
+    Some(text)
+}
