@@ -93,11 +93,12 @@ pub(super) fn declared(path: &str, text: &str) -> Result<Vec<Declared>, OutlineE
         }
         let is_function = matches!(it.kind, Kind::Function | Kind::Method);
         function_end = if is_function { it.whole_end } else { function_end };
-        // In C, the return type is often on the line above the name.
+        // The return type may be on the line above the name.
         let has_type_above = is_function
-            && it.start == starts[line - 1]
+            && text.as_bytes()[starts[line - 1]..it.start].trim_ascii().is_empty()
             && line > 1
-            && matches!(language.name, "C" | "C++");
+            && it.container.as_ref() != Some(&it.name)
+            && matches!(language.name, "C" | "C++" | "C#" | "Java");
         let signature = signature(
             text,
             starts[line - 1 - usize::from(has_type_above)],
@@ -177,7 +178,10 @@ fn signature(
         }
         found.push(c);
         // An earlier definition on the same line is not part of this one.
-        if at < it.start && (matches!(c, '{' | ';' | '}') || c == ',' && it.kind == Kind::Variant) {
+        if at < it.start
+            && (matches!(c, '{' | ';' | '}')
+                || c == ',' && (it.kind == Kind::Variant || language == "Rust"))
+        {
             found.clear();
         }
     }
@@ -212,6 +216,7 @@ mod tests {
             ),
             ("a.ts", "type T =\n  | 1\n  | 2;\n", "type T = | 1 | 2"),
             ("a.rs", "fn f<T>()\nwhere\n  T: A\n{}\n", "fn f<T>() where T: A"),
+            ("A.java", "class A {\n  static int\n  f() {}\n}\n", "class A|static int f()"),
             ("a.c", "#define N 3\nint\nf(void)\n{\n}\n", "#define N|int f(void)"),
             ("a.ts", "export const f = ({ a }: P) => a + 1;\n", "export const f = ({ a }: P)"),
             (

@@ -120,6 +120,12 @@ impl Replacer {
         else {
             return Ok(());
         };
+        // JavaScript's grammar accepts empty arguments, although the language does not.
+        if [",,", "(,"].iter().any(|gap| new.matches(gap).count() > old.matches(gap).count())
+            && ["JavaScript", "TypeScript", "TSX", "Vue", "Svelte"].contains(&language.name)
+        {
+            return Err("the result would have an empty argument".to_owned());
+        }
         let errors = |text| {
             pattern
                 .error_lines(language, text, &|| Instant::now() >= deadline)

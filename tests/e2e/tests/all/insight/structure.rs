@@ -14,7 +14,7 @@ async fn patterns_match_code_and_unparsed_files_are_reported() {
             ("a.go", "package a\nfunc f() { fmt.Println(1) }\n"),
             ("a.php", "<?php\nFOREACH ($all as $one) { f(); }\n"),
             ("a.py", "same(a, b)\nsame(a, a)\n"),
-            ("deep.py", &deep), ("A.java", "class A {\n  public static void f(List<B> b) {\n    try { g(); }\n    catch (E e) { throw new E(1); }\n  }\n}\n"),
+            ("deep.py", &deep), ("a.js", "last(1, 2,);\n"), ("A.java", "class A {\n  public static void f(List<B> b) {\n    try { g(); }\n    catch (E e) { throw new E(1); }\n  }\n}\n"),
             ("a.txt", "zfree(p)\n"),
         ],
     )
@@ -45,6 +45,7 @@ async fn patterns_match_code_and_unparsed_files_are_reported() {
         (&["search", "type:structural zfree($A lang:c"][..], "not valid code"),
         (&["rewrite", "same($A, $A)", "True"], "the search was partial"),
         (&["rewrite", "g($$$A)", "g($$$A, 1)"], "syntax error in line 3"),
+        (&["rewrite", "last($$$A)", "last($$$A, 3)"], "empty argument"),
         (&["rewrite", "zfree($$$A)", "free($A)"], "does not capture"),
         (&["rewrite", "--regex", "z(free)", "$1_now"], "does not capture"),
     ] {
