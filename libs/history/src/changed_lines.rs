@@ -6,10 +6,6 @@ use gix::bstr::ByteSlice;
 use gix_imara_diff::InternedInput;
 use rustc_hash::FxHashMap;
 
-/// Equal text is skipped in blocks of this size. One block is retained, because the position of an
-/// ambiguous change is chosen by its surroundings.
-const BLOCK_BYTES: usize = 1024;
-
 /// Compares two texts. Sets only the `text` and `runs` of the result.
 pub fn changed_lines(old: &[u8], new: &[u8]) -> FileChange {
     let mut lines = Lines::default();
@@ -81,7 +77,8 @@ impl Lines {
         new: &'a [u8],
         mut is_wanted: impl FnMut(bool, &'a [u8]) -> bool,
     ) {
-        let (num_skipped, old, new) = without_equal_ends(old, new);
+        // Rejected: skipping the equal text at both ends. It is faster, but how often a line occurs
+        // in the whole file decides which of several equally short diffs git reports.
         let input = InternedInput::new(old, new);
         for hunk in diff(&input).hunks() {
             for (is_removed, tokens, range) in
@@ -89,7 +86,7 @@ impl Lines {
             {
                 let lines = range.map(|index| (index, input.interner[tokens[index as usize]]));
                 for (index, line) in lines.filter(|(_, line)| is_wanted(is_removed, line)) {
-                    self.push(2 * (num_skipped + index + 1) + u32::from(is_removed), line);
+                    self.push(2 * (index + 1) + u32::from(is_removed), line);
                 }
             }
         }
@@ -114,21 +111,6 @@ impl From<Lines> for FileChange {
     fn from(Lines { text, runs }: Lines) -> Self {
         Self { text: text.into(), runs: runs.into_flattened(), ..Self::default() }
     }
-}
-
-/// Removes most of the equal lines at both ends, which is much faster than hashing them. Also
-/// returns the number of lines that were removed from the start.
-fn without_equal_ends<'a>(old: &'a [u8], new: &'a [u8]) -> (u32, &'a [u8], &'a [u8]) {
-    fn skippable<'a>(blocks: impl Iterator<Item = (&'a [u8], &'a [u8])>) -> usize {
-        blocks.take_while(|(old, new)| old == new).count().saturating_sub(1) * BLOCK_BYTES
-    }
-    let start = skippable(old.chunks_exact(BLOCK_BYTES).zip(new.chunks_exact(BLOCK_BYTES)));
-    let start = old[..start].rfind_byte(b'\n').map_or(0, |at| at + 1);
-    let num_skipped = old[..start].iter().map(|byte| u32::from(*byte == b'\n')).sum();
-    let (old, new) = (&old[start..], &new[start..]);
-    let tail = skippable(old.rchunks_exact(BLOCK_BYTES).zip(new.rchunks_exact(BLOCK_BYTES)));
-    let tail = old[old.len() - tail..].find_byte(b'\n').map_or(0, |at| tail - at - 1);
-    (num_skipped, &old[..old.len() - tail], &new[..new.len() - tail])
 }
 
 #[cfg(test)]
