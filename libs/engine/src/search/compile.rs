@@ -224,7 +224,7 @@ impl<'q> Plan<'q> {
         })
     }
 
-    /// Returns the condition that stands in for a question or a structural pattern. It is never an
+    /// Returns the condition that replaces a question or a structural pattern. It is never an
     /// `And`, which at the root would have to correspond to the query's members.
     fn subject(&mut self) -> Result<PlanNode> {
         let mut conditions = Vec::new();

@@ -1,6 +1,6 @@
 //! Reviews a change. `docs/guides/review.md` is the user guide.
 //!
-//! Only the diff is essential. If any other step fails or runs out of time, the report says so in
+//! Only the diff is essential. If any other step fails or runs out of time, the report lists it in
 //! its gaps. All reads use the caller's permissions.
 
 mod callers;
