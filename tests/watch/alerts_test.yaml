@@ -389,6 +389,19 @@ tests:
           - {labels: '{alertname="AxMonitorsLate"}', value: 1}
           - {labels: '{alertname="AxIngestFailing"}', value: 1}
 
+  - name: all requests to the chat model fail, and a tenth of those for embeddings
+    interval: 1m
+    input_series:
+      - {series: 'ax_query_model_requests_total{kind="chat",outcome="failed"}', values: '0+1x30'}
+      - {series: 'ax_query_model_requests_total{kind="embeddings",outcome="failed"}', values: '0+1x30'}
+      - {series: 'ax_query_model_requests_total{kind="embeddings",outcome="done"}', values: '0+9x30'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 10m, exp_samples: []}
+      - expr: 'count by (alertname, kind) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="AxModelFailing",kind="chat"}', value: 1}
+
   - name: certificates end in 30 days, in 10, and tomorrow
     interval: 1m
     input_series:

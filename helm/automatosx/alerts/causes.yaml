@@ -209,6 +209,16 @@ groups:
           summary: An event of a monitor has been waiting for delivery for {{ $value | humanizeDuration }}
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxMonitorsLate.md
 
+      - alert: AxModelFailing
+        expr: |
+          (sum by (namespace, kind) (increase(ax_query_model_requests_total{outcome!="done"}[30m])) >= 5)
+            / sum by (namespace, kind) (increase(ax_query_model_requests_total[30m])) > 0.5
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: Most requests to the {{ $labels.kind }} model fail or time out
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxModelFailing.md
+
       - alert: AxSnapshotFailing
         expr: max by (namespace) (ax_coordinator_snapshot_failing) == 1
         for: 30m

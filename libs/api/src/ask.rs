@@ -66,9 +66,9 @@ pub struct Citation {
     pub repo: String,
     /// The file.
     pub path: String,
-    /// The first line.
+    /// The first line, or 0 if the whole file is cited.
     pub start_line: u64,
-    /// The last line.
+    /// The last line, or 0 if the whole file is cited.
     pub end_line: u64,
     /// The lines in the web UI, relative to the server's URL; empty if they do not exist.
     pub link: String,

@@ -4,7 +4,7 @@
 //! outcome. An entry that cannot be written goes to the regular log, and the change still proceeds.
 //! Otherwise, a full disk would block revocations.
 
-use crate::config_error::bad;
+use crate::{Caller, config_error::bad};
 use ax_model::CodedError;
 use ax_query_node_search::query_log::{FileRules, LogFile};
 use ax_telemetry::blocking;
@@ -75,6 +75,19 @@ impl Audited {
     /// Returns a response extension that adds `details` to the audit entry.
     pub fn with(details: Value) -> axum::Extension<Self> {
         axum::Extension(Self { person: None, details })
+    }
+}
+
+impl Caller {
+    /// Returns an audit entry that only identifies this caller.
+    pub fn audit_entry(&self) -> AuditEntry {
+        let (kind, which) = self.credential.describe();
+        AuditEntry {
+            who: self.name.clone(),
+            person: self.person_id().to_owned(),
+            credential: format!("{kind} {which}").trim_end().to_owned(),
+            ..AuditEntry::default()
+        }
     }
 }
 

@@ -38,10 +38,11 @@ impl Gate {
         let caller = self.identify(is_mcp, headers, peer).await;
         if !self.is_required() {
             let caller = caller.unwrap_or_else(|fault| anybody(Some(fault)));
-            return Ok(Caller { visibility: Visibility::everything(), ..caller });
+            return Ok(self.with_visibility(caller, Visibility::everything()));
         }
         let caller = caller?;
-        Ok(Caller { visibility: self.visibility_for(&caller, &caller.rights).await?, ..caller })
+        let visibility = self.visibility_for(&caller, &caller.rights).await?;
+        Ok(self.with_visibility(caller, visibility))
     }
 
     /// Rejects an unknown `Host` header, to prevent DNS rebinding attacks. If sign-in is enabled,

@@ -27,6 +27,7 @@ mod jwt;
 mod key_cache;
 mod keys;
 mod mcp;
+mod model_audit;
 mod oauth;
 mod oidc;
 mod owners;

@@ -108,24 +108,28 @@ pub async fn run(args: RewriteArgs) -> Result<ExitCode, ApiError> {
     Ok(status)
 }
 
-/// Writes all patches or none, because git may accept a truncated patch.
+/// Writes all patches or none, because git may accept a truncated patch. A new directory appears in
+/// one step. An existing one may be a mount point or the working directory, so it is not replaced.
 fn write(folder: &Path, all: &[RepositoryPatch]) -> io::Result<()> {
-    let path = |it: &RepositoryPatch| folder.join(encode(&it.repo).replace('/', "+") + ".patch");
-    fs::create_dir_all(folder)?;
-    let written = all.iter().try_for_each(|it| {
-        io::Write::write_all(
-            &mut fs::File::create_new(path(it))?,
-            format!("{}\n{}", heading(it), it.patch).as_bytes(),
-        )
-    });
-    for path in all.iter().map(path) {
-        if written.is_ok() {
-            line(path.display())
-        } else {
-            fs::remove_file(path).unwrap_or_default()
+    let (suffix, exists) = (format!("incomplete-{}", std::process::id()), folder.exists());
+    let staging = if exists { folder.join(suffix) } else { folder.with_added_extension(suffix) };
+    let names: Vec<_> =
+        all.iter().map(|it| encode(&it.repo).replace('/', "+") + ".patch").collect();
+    let write_and_move = || {
+        for (it, name) in all.iter().zip(&names) {
+            let mut file = fs::File::create_new(staging.join(name))?;
+            io::Write::write_all(&mut file, format!("{}\n{}", heading(it), it.patch).as_bytes())?;
         }
-    }
-    written
+        if exists {
+            names.iter().try_for_each(|name| fs::rename(staging.join(name), folder.join(name)))
+        } else {
+            fs::rename(&staging, folder)
+        }
+    };
+    fs::create_dir_all(&staging)?;
+    let result = write_and_move();
+    fs::remove_dir_all(&staging).ok(); // it is already gone if it was renamed
+    result.map(|()| names.iter().for_each(|name| line(folder.join(name).display())))
 }
 
 fn heading(patch: &RepositoryPatch) -> String {

@@ -212,11 +212,12 @@ fn audit_entry(request: &Request, caller: Option<&Caller>, address: Option<IpAdd
         .and_then(|it| it.to_str().ok())
         .unwrap_or_default();
     let forwarded = forwarded.split(',').filter_map(|it| it.trim().parse::<IpAddr>().ok()).take(8);
-    let (kind, which) = caller.map_or(("none", ""), |it| it.credential.describe());
+    let unknown = || AuditEntry {
+        who: "unknown".to_owned(),
+        credential: "none".to_owned(),
+        ..AuditEntry::default()
+    };
     AuditEntry {
-        who: caller.map_or("unknown", |it| &it.name).to_owned(),
-        person: caller.map_or("", Caller::person_id).to_owned(),
-        credential: format!("{kind} {which}").trim_end().to_owned(),
         action: format!("{} {path}", request.method()),
         target: caller.map(|_| audit_target(path, request.uri().path())).unwrap_or_default(),
         address,
@@ -226,7 +227,7 @@ fn audit_entry(request: &Request, caller: Option<&Caller>, address: Option<IpAdd
             .get::<RequestId>()
             .map(|it| it.0.clone())
             .unwrap_or_default(),
-        ..AuditEntry::default()
+        ..caller.map_or_else(unknown, Caller::audit_entry)
     }
 }
 

@@ -28,31 +28,48 @@ struct Embedding {
     embedding: Vec<f32>,
 }
 
-impl Models {
+/// A question followed by the texts to compare it with, and their cached embeddings.
+pub struct Comparison {
+    models: Arc<Models>,
+    inputs: Vec<String>,
+    vectors: Vec<Option<Arc<[f32]>>>,
+}
+
+impl Comparison {
+    /// Returns the positions of the texts that are not cached, or `None` if no request is needed.
+    pub fn texts_to_send(&self) -> Option<Vec<usize>> {
+        let missing =
+            self.vectors[1..].iter().enumerate().filter(|it| it.1.is_none()).map(|it| it.0);
+        self.vectors.iter().any(Option::is_none).then(|| missing.collect())
+    }
+
     /// Returns the cosine similarity of each text to the question.
-    pub async fn similarities(
-        self: &Arc<Self>,
-        question: &str,
-        texts: &[String],
-        time_left: Duration,
-    ) -> Result<Vec<f32>, CodedError> {
-        let inputs: Vec<_> =
-            [question].into_iter().chain(texts.iter().map(String::as_str)).map(shortened).collect();
-        let mut vectors: Vec<_> =
-            inputs.iter().map(|it| self.vectors.get(&blake3::hash(it.as_bytes()))).collect();
+    pub async fn similarities(self, time_left: Duration) -> Result<Vec<f32>, CodedError> {
+        let Self { models, inputs, mut vectors } = self;
         let (missing, places): (Vec<_>, Vec<_>) =
             inputs.into_iter().zip(&mut vectors).filter(|it| it.1.is_none()).unzip();
         if !missing.is_empty() {
-            let limit = time_left.min(Duration::from_millis(self.settings.embeddings_timeout_ms));
-            let fetched = self.clone().fetch_within(missing, limit).await?;
+            let limit = time_left.min(Duration::from_millis(models.settings.embeddings_timeout_ms));
+            let fetched = models.clone().fetch_within(missing, limit).await?;
             places.into_iter().zip(fetched).for_each(|(place, vector)| *place = Some(vector));
         }
         let vectors: Vec<_> = vectors.into_iter().flatten().collect();
         if vectors.iter().any(|vector| vector.len() != vectors[0].len()) {
-            self.vectors.clear(); // the model behind the name has changed
+            models.vectors.clear(); // the model behind the name has changed
             return Err(failed("returned vectors of different lengths"));
         }
         Ok(vectors[1..].iter().map(|vector| dot(vector, &vectors[0])).collect())
+    }
+}
+
+impl Models {
+    /// Prepares to compare texts with a question. This only reads the cache.
+    pub fn compare(self: &Arc<Self>, question: &str, texts: &[String]) -> Comparison {
+        let inputs: Vec<_> =
+            [question].into_iter().chain(texts.iter().map(String::as_str)).map(shortened).collect();
+        let vectors =
+            inputs.iter().map(|it| self.vectors.get(&blake3::hash(it.as_bytes()))).collect();
+        Comparison { models: self.clone(), inputs, vectors }
     }
 
     async fn fetch_within(

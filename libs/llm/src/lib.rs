@@ -11,6 +11,7 @@ mod openai;
 mod settings;
 
 pub use chat::{Chat, Message, Reply, ToolCall, ToolSpec};
+pub use embeddings::Comparison;
 pub use settings::{ChatApi, ModelSettings};
 
 use ax_query::Matcher;

@@ -45,6 +45,7 @@ codes! {
     RewriteRefused = "AX-Q010", 409, "A rewrite would be incomplete, or its patch would not apply.";
     NoModel = "AX-Q011", 409, "No chat model is configured, or the repository is excluded from it.";
     ModelFailed = "AX-Q012", 502, "The model's endpoint is unreachable, overloaded, too slow or returned an error.";
+    ResultChanged = "AX-Q013", 409, "A file changed after it was sent in a stream of results.";
     BadRequest = "AX-A001", 400, "The request is malformed.";
     UnknownRepository = "AX-A002", 404, "No such repository.";
     UnknownFile = "AX-A003", 404, "No such file in that repository and branch.";

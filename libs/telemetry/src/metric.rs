@@ -33,6 +33,10 @@ const FROM_ZERO: &[(&str, &[&str])] = &[
             "/api/v1/search/stream 503",
         ],
     ),
+    (
+        "ax_query_model_requests_total",
+        &["chat abandoned", "chat failed", "embeddings abandoned", "embeddings failed"],
+    ),
     ("ax_query_result_cache_evictions_total", &["age", "room"]),
     ("ax_query_refresh_failures_total", &["AX-S002", "AX-S003", "AX-S004", "AX-S007"]),
     (

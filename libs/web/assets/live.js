@@ -3,6 +3,8 @@ import { BASE, Latest, box, form, main, one, say } from "./dom.js";
 
 /** Debounce delay between keystrokes, in milliseconds. */
 const PAUSE = 90;
+/** A question can cost a request to the embeddings endpoint, so it waits for a longer pause. */
+const QUESTION_PAUSE = 600;
 
 const requests = new Latest();
 let hasEntry = false;
@@ -10,8 +12,8 @@ let shown = page();
 
 /** @returns {void} */
 export function startLive() {
-  box.addEventListener("input", (event) => (event instanceof InputEvent && event.isComposing) || update(PAUSE));
-  box.addEventListener("compositionend", () => update(PAUSE));
+  box.addEventListener("input", (event) => (event instanceof InputEvent && event.isComposing) || update(typingPause()));
+  box.addEventListener("compositionend", () => update(typingPause()));
   form.addEventListener("submit", submit);
   addEventListener("popstate", () => page() === shown || location.reload());
   addEventListener("pagehide", () => {
@@ -24,6 +26,11 @@ export function startLive() {
 function page() {
   const params = new URLSearchParams(location.search);
   return [location.pathname, params.get("q")].join();
+}
+
+/** @returns {number} */
+function typingPause() {
+  return /\btype:question\b/i.test(box.value) ? QUESTION_PAUSE : PAUSE;
 }
 
 /** @returns {URL} */

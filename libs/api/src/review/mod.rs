@@ -51,6 +51,8 @@ pub struct InterfaceChange {
     pub path: String,
     /// The line in that file.
     pub line: u64,
+    /// The file in `base`.
+    pub old_path: String,
     /// The signature in `base`.
     pub old_signature: String,
     /// The signature in `head`; empty if the definition was removed.

@@ -84,6 +84,9 @@ fn list(items: &[String]) -> String {
 fn interface(it: &InterfaceChange, quote: Quote) -> String {
     let mut lines =
         vec![format!("{} {} ({})", quote(&it.name), it.verb(), at(&it.path, it.line, quote))];
+    if !it.old_path.is_empty() && it.old_path != it.path {
+        lines.push(format!("from: {}", quote(&it.old_path)));
+    }
     if it.change == "changed" && !it.callers.is_empty() {
         lines.push(format!("before: {}", quote(&it.old_signature)));
         lines.push(format!("after: {}", quote(&it.new_signature)));

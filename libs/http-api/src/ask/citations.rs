@@ -1,5 +1,6 @@
-//! Finds the citations in a streamed answer, and checks them against the index.
+//! Checks the citations in a streamed answer against the index.
 
+use super::citation_syntax::{complete_len, split};
 use crate::parse_repo_name;
 use ax_api::{
     ask::{AskEvent, Citation},
@@ -9,19 +10,6 @@ use ax_model::{Code, CodedError};
 use ax_proto::search::SearchOptions;
 use ax_query::{Atom, Expr, Matcher, Query};
 use ax_query_node_search::root::Root;
-use regex::{Captures, Regex};
-use std::sync::LazyLock;
-
-/// Text is held back for at most this long while it could be the start of a citation.
-const MAX_CITATION_BYTES: usize = 500;
-
-/// `[REPO:PATH:FIRST-LAST]`. Models often omit the brackets, the repository or the last line.
-static CITATION: LazyLock<Regex> = LazyLock::new(|| {
-    let lines = r"(?::L?|#L)([0-9]{1,9})(?:[-–]L?([0-9]{1,9}))?";
-    let regex =
-        format!(r"\B\[((?:[^\[\]\n,;]|\[[\w.]+\])+?){lines}\]|([\w@.][\w@./:+-]*?){lines}\b");
-    Regex::new(&regex).expect("the regex is valid")
-});
 
 pub(super) struct Citations<'a> {
     root: &'a Root,
@@ -74,13 +62,14 @@ impl<'a> Citations<'a> {
         let branch = if *repo == self.selected.0 { &self.selected.1 } else { "" };
         let file = self.root.file(&parse_repo_name(repo)?, path, branch, "").await?;
         let num_lines = file.text.split_inclusive(|byte| *byte == b'\n').count() as u64;
-        if !(1..=*end_line).contains(start_line) || *end_line > num_lines {
+        let has_lines = (*start_line, *end_line) != (0, 0);
+        if has_lines && (!(1..=*end_line).contains(start_line) || *end_line > num_lines) {
             return Ok("the file has no such lines");
         }
         let is_seen = self.seen.contains(path);
         let [repo, path, branch] = [repo, path, branch].map(encode);
-        citation.link =
-            format!("/file?repo={repo}&path={path}&branch={branch}#L{start_line}-L{end_line}");
+        let lines = if has_lines { format!("#L{start_line}-L{end_line}") } else { String::new() };
+        citation.link = format!("/file?repo={repo}&path={path}&branch={branch}{lines}");
         Ok(if is_seen { "" } else { "the model did not read this file" })
     }
 
@@ -96,86 +85,5 @@ impl<'a> Citations<'a> {
             files.retain(|it| self.seen.contains(&it.repo) && self.seen.contains(&it.path));
         }
         Ok(files.pop().filter(|_| files.is_empty()).map(|it| (it.repo, it.path)))
-    }
-}
-
-/// Returns the length of the start of `text` that later text cannot make part of a citation.
-fn complete_len(text: &str) -> usize {
-    let (mut depth, mut len) =
-        (0u32, text.floor_char_boundary(text.len().saturating_sub(MAX_CITATION_BYTES)));
-    for (at, c) in text.char_indices() {
-        depth = match c {
-            '[' => depth + 1,
-            ']' => depth.saturating_sub(1),
-            '\n' => 0,
-            _ => depth,
-        };
-        if depth == 0 && (c.is_whitespace() || matches!(c, '。' | '，')) {
-            len = len.max(at + c.len_utf8());
-        }
-    }
-    len
-}
-
-fn split(text: &str) -> Vec<AskEvent> {
-    let plain = |part: &str| (!part.is_empty()).then(|| AskEvent::Text { text: part.to_owned() });
-    let (mut events, mut done) = (Vec::new(), 0);
-    for found in CITATION.captures_iter(text) {
-        let Some(citation) = parse(&found) else { continue };
-        events.extend(plain(&text[done..found.get_match().start()]));
-        events.push(AskEvent::Citation(citation));
-        done = found.get_match().end();
-    }
-    events.extend(plain(&text[done..]));
-    events
-}
-
-/// Returns `None` for look-alikes, such as times, slices and addresses with a port.
-fn parse(found: &Captures<'_>) -> Option<Citation> {
-    let mut groups = found.iter().skip(1).flatten().map(|group| group.as_str());
-    let (place, start_line) =
-        (groups.next()?.trim_matches(['`', ' ']), groups.next()?.parse().ok()?);
-    let end_line = groups.next().and_then(|it| it.parse().ok()).unwrap_or(start_line);
-    let (repo, path) = place.split_once(':').unwrap_or(("", place));
-    let is_source = || {
-        ax_syntax::detect(path, b"")
-            .is_some_and(|it| it.has_definitions() || found.get(1).is_some())
-    };
-    let is_file = !place.contains("//")
-        && path.contains(char::is_alphabetic)
-        && (place.contains([':', '/']) || is_source());
-    let (text, repo, path) =
-        (found[0].to_owned(), repo.to_owned(), path.trim().trim_start_matches('/').to_owned());
-    is_file.then(|| Citation { text, repo, path, start_line, end_line, ..Citation::default() })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn citations_are_found_wherever_the_stream_is_cut() {
-        let text = "See [a/b:my dir/[id].ts:3-9], `pay.go:7` and [r:x.c:1, r:é.c:L2–L4]. Not xs[i:5], 12:30:00 or http://a.test:80.";
-        for size in 1..text.len() {
-            let (mut pending, mut events) = (String::new(), Vec::new());
-            for piece in text.chars().collect::<Vec<_>>().chunks(size) {
-                pending.extend(piece);
-                let end = complete_len(&pending);
-                events.extend(split(pending.drain(..end).as_str()));
-            }
-            events.extend(split(&pending));
-            assert_eq!(events.iter().map(AskEvent::answer_text).collect::<String>(), text);
-            let cited = events.iter().filter_map(|event| match event {
-                AskEvent::Citation(it) => Some((&*it.repo, &*it.path, it.start_line, it.end_line)),
-                _ => None,
-            });
-            let expected = [
-                ("a/b", "my dir/[id].ts", 3, 9),
-                ("", "pay.go", 7, 7),
-                ("r", "x.c", 1, 1),
-                ("r", "é.c", 2, 4),
-            ];
-            assert_eq!(cited.collect::<Vec<_>>(), expected);
-        }
     }
 }

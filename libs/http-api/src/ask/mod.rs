@@ -3,6 +3,7 @@
 //! The model can only call the read-only MCP tools, as the caller, and without the excluded
 //! repositories. Its output is passed on as text. The only links are those of checked citations.
 
+mod citation_syntax;
 mod citations;
 mod conversation;
 
@@ -11,7 +12,7 @@ use async_trait::async_trait;
 use ax_api::ask::{AskEvent, AskRequest};
 use ax_llm::ToolSpec;
 use ax_model::{Code, CodedError};
-use ax_query_node_auth::{AuditEntry, AuditLog};
+use ax_query_node_auth::AuditEntry;
 use axum::{
     Extension,
     extract::Request,
@@ -124,8 +125,7 @@ async fn run_audited(
     entry: AuditEntry,
     events: &mpsc::UnboundedSender<AskEvent>,
 ) -> AskEvent {
-    // Without sign-in there is no audit log by default, but these calls are always recorded.
-    let log = if call.gate.audit.is_on() { &call.gate.audit } else { &AuditLog::Ordinary };
+    let log = call.gate.model_audit_log();
     log.write(entry.clone()).await;
     let (mut conversation, seconds) =
         (Conversation::new(call, events), call.root.models().settings.answer_timeout_seconds);
@@ -156,20 +156,16 @@ async fn run_audited(
 }
 
 fn audit_entry(call: &CallerContext, task: &Task, repo: String, id: RequestId) -> AuditEntry {
-    let (kind, which) = call.caller.credential.describe();
     let (action, question) = match task {
         Task::Answer(request) => ("model answer", Some(request.question.trim())),
         Task::Summarise(_) => ("model summary", None),
     };
     AuditEntry {
-        who: call.caller.name.clone(),
-        person: call.caller.person_id().to_owned(),
-        credential: format!("{kind} {which}").trim_end().to_owned(),
         action: action.to_owned(),
         target: format!("{repo:.512}"),
         outcome: "begun",
         details: json!({ "model": call.root.models().settings.chat_model, "question": question }),
         request_id: id.0,
-        ..AuditEntry::default()
+        ..call.caller.audit_entry()
     }
 }

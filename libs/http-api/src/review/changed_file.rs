@@ -1,6 +1,9 @@
 //! One file of the change under review.
 
-use super::definitions::{Declared, declared};
+use super::{
+    definitions::{Declared, declared},
+    exports::exports,
+};
 use ax_api::history::FileDiff;
 use ax_syntax::OutlineError;
 
@@ -10,6 +13,9 @@ pub(super) struct ChangedFile {
     /// The definitions before and after the change, without those in tests.
     pub old: Vec<Declared>,
     pub new: Vec<Declared>,
+    /// The re-exports before and after the change.
+    pub old_exports: Vec<Declared>,
+    pub new_exports: Vec<Declared>,
     /// The number of the first line of the tests at the end of a Rust file, and their text.
     pub inline_tests: (u64, String),
 }
@@ -32,6 +38,8 @@ impl ChangedFile {
         Ok(Self {
             old: declared(&diff.old_path, old)?,
             new: declared(&diff.new_path, new)?,
+            old_exports: exports(&diff.old_path, old),
+            new_exports: exports(&diff.new_path, new),
             inline_tests,
             diff,
         })

@@ -56,6 +56,13 @@ impl Declared {
         }
     }
 
+    /// Checks whether other repositories could use the definition, but are not expected to.
+    pub fn is_internal(&self) -> bool {
+        let is_marked = |name: &str| name.starts_with('_') && !name.ends_with("__");
+        self.language == "Python" && self.full_name().split('.').any(is_marked)
+            || ax_engine::is_test_path(&self.path)
+    }
+
     /// Returns the signature without the differences that cannot affect a caller.
     pub fn comparable(&self) -> String {
         static NOISE: LazyLock<Regex> = LazyLock::new(|| {

@@ -6,6 +6,7 @@
 mod callers;
 mod changed_file;
 mod definitions;
+mod exports;
 mod interface;
 mod monitors;
 mod reviewers;
@@ -79,7 +80,9 @@ async fn report(
     review.truncate(&mut changes, MAX_DEFINITIONS, "changed definitions were checked for callers");
     for (old, mut change) in changes {
         change.callers = review.step("callers", Box::pin(review.callers(old))).await;
-        body.interface_changes.push(change);
+        if !change.callers.is_empty() || !old.is_internal() {
+            body.interface_changes.push(change);
+        }
     }
     body.changed_code = review.step("tests", Box::pin(review.changed_code(&body.head))).await;
     body.reviewers.extend(review.step("authors", Box::pin(review.earlier_authors(&diff))).await);
@@ -139,8 +142,9 @@ impl Review<'_> {
     ) -> Result<Option<ChangedFile>, CodedError> {
         let (path, diff) = (file.path(), file.diff.clone());
         let is_source = ax_syntax::detect(path, b"").is_some_and(|it| it.has_definitions());
-        // A package called `testing` usually has helpers that other repositories use.
-        let is_test = ax_engine::is_test_path(&path.replace("testing", "_"));
+        // A module called `testing` or `test.py` often has helpers that other repositories use.
+        let is_test =
+            ax_engine::is_test_path(&path.replace("testing", "_").replace("/test.py", "/_.py"));
         let has_no_text_change = ["only line endings", "an image", "not text"]
             .iter()
             .any(|it| diff.omitted.contains(it));

@@ -13,7 +13,8 @@ const MAX_TESTS: usize = 10;
 
 impl Review<'_> {
     pub(super) async fn changed_code(&self, head: &str) -> Result<Vec<ChangedCode>, CodedError> {
-        let mut edited: Vec<_> = self.files.iter().flat_map(edited_functions).collect();
+        let code = self.files.iter().filter(|it| !ax_engine::is_test_path(it.path()));
+        let mut edited: Vec<_> = code.flat_map(edited_functions).collect();
         self.truncate(&mut edited, MAX_DEFINITIONS, "changed functions were matched with tests");
         if edited.is_empty() {
             return Ok(Vec::new());

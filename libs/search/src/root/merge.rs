@@ -33,6 +33,11 @@ pub(super) fn in_order(sort: Sort, a: &FileMatch, b: &FileMatch) -> Ordering {
     asked_for.then_with(|| best_first(a, b))
 }
 
+/// Returns the number of bytes that the files take in a response.
+pub(super) fn encoded_size(files: &[FileMatch]) -> usize {
+    files.iter().map(prost::Message::encoded_len).sum()
+}
+
 /// Limits on the size of a response.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Bounds {

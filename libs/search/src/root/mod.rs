@@ -2,6 +2,7 @@
 
 mod audit;
 pub(crate) mod branches;
+mod first_page;
 mod goto_location;
 mod hedged_call;
 mod history;
@@ -37,6 +38,7 @@ pub use limits::RequestLimits;
 pub use listing::{FoundFile, RepositoryPage, SkippedPage, unknown_repository};
 pub(crate) use navigate::ResolvedOptions;
 pub use navigate::{NameSearch, NavigateAnswer, NavigateOptions};
+pub use question::{EmbeddingAudit, EmbeddingRequest};
 pub use request::{request_id, within};
 pub use stale::describe_stale;
 pub use stream::EventStream;
@@ -56,14 +58,12 @@ use crate::{
 use ax_cluster::{GenerationWatch, Generations};
 use ax_model::{Code, CodedError, ShardId, Sharding};
 use ax_plugins::Plugins;
-use ax_proto::search::{
-    FileMatch, LeafRequest, SearchOptions, SearchRequest, SearchResponse, Summary,
-};
+use ax_proto::search::{LeafRequest, SearchOptions, SearchRequest, SearchResponse, Summary};
 use futures::{FutureExt, Stream, StreamExt, future::BoxFuture};
 use limits::ClusterLimits;
-use merge::{ShardResult, SummaryBuilder, best_files};
+use merge::{ShardResult, SummaryBuilder, best_files, encoded_size};
 use parking_lot::Mutex;
-use prost::Message;
+
 use request::{ResolvedSearch, parse_deadline};
 use std::{sync::Arc, time::Instant};
 use tokio::sync::OwnedSemaphorePermit;
@@ -314,6 +314,7 @@ impl Root {
         let mut summary = summary.unwrap_or_default();
         let of_rankers = std::mem::take(&mut summary.advice);
         let mut summary = self.advised(summary, resolved).await;
+        summary.advice.extend(self.about_structure(&resolved.query, &files).await);
         summary.advice.extend(of_rankers);
         summary.advice.splice(..0, goto_location::about_owner(&files, resolved));
         Ok(SearchResponse { files, summary: Some(summary) })
@@ -340,14 +341,14 @@ impl Root {
         let mut advice = Vec::from_iter(self.rerank(&mut files, resolved).await);
         advice.extend(resolved.plugins.rank(&mut files, resolved).await);
         let cut = self.keep_closest(&mut files, resolved).await || cut;
-        let size = |files: &[FileMatch]| files.iter().map(Message::encoded_len).sum::<usize>();
+
         let is_changed = cut || resolved.is_reranked || resolved.plugins.num_ranked() > 0;
-        let kept = if is_changed { size(&files) } else { reserved };
+        let kept = if is_changed { encoded_size(&files) } else { reserved };
         reservation.release(reserved.saturating_sub(kept));
         reservation.grow(kept.saturating_sub(reserved))?; // rankers may add signals
         if resolved.place.is_some() {
             self.add_line_of_place(&mut files, resolved).await;
-            reservation.grow(size(&files).saturating_sub(kept))?;
+            reservation.grow(encoded_size(&files).saturating_sub(kept))?;
         }
         builder.more(cut);
         Ok(SearchResponse {

@@ -4,12 +4,31 @@ use super::{Root, merge::best_first, request::ResolvedSearch};
 use ax_llm::Models;
 use ax_proto::search::{Advice, FileMatch, Signal};
 use ax_query::{Mode, Select, Sort};
+use futures::future::BoxFuture;
 use std::{sync::Arc, time::Instant};
 
 pub(super) const NUM_RERANKED: u32 = 20;
 /// The score that the most similar block gains over the least similar one. Similarities are scaled
 /// to this range, because their spread differs between models.
 const WEIGHT: f32 = 4.0;
+
+/// The text that a search is about to send to the embeddings endpoint.
+pub struct EmbeddingRequest<'a> {
+    /// The search's correlation id.
+    pub request_id: &'a str,
+    /// The name of the model.
+    pub model: &'a str,
+    /// The user's question.
+    pub question: &'a str,
+    /// `REPO:PATH` of each block whose embedding is not cached.
+    pub files: Vec<String>,
+}
+
+/// Records the embedding requests of one caller. The audit log is in a crate above this one.
+pub trait EmbeddingAudit: Send + Sync {
+    /// Writes an entry before the request is sent.
+    fn record(&self, request: EmbeddingRequest<'_>) -> BoxFuture<'_, ()>;
+}
 
 impl Root {
     /// Returns the configured models.
@@ -34,13 +53,24 @@ impl Root {
     ) -> Option<Advice> {
         let question = search.query.subject(Mode::Question).filter(|_| search.is_reranked)?;
         let (models, num) = (self.models(), files.len().min(NUM_RERANKED as usize));
-        let texts: Vec<_> =
-            files[..num].iter().filter(|it| models.allows(&it.repo)).map(block_text).collect();
+        let allowed: Vec<_> = files[..num].iter().filter(|it| models.allows(&it.repo)).collect();
+        let texts: Vec<_> = allowed.iter().copied().map(block_text).collect();
         if texts.len() < 2 {
             return None;
         }
+        let comparison = models.compare(question, &texts);
+        if let Some((audit, unknown)) =
+            self.visibility.audit.as_ref().zip(comparison.texts_to_send())
+        {
+            let files = unknown
+                .iter()
+                .map(|at| format!("{}:{}", allowed[*at].repo, allowed[*at].path))
+                .collect();
+            let (request_id, model) = (&search.request_id, &models.settings.embeddings_model);
+            audit.record(EmbeddingRequest { request_id, model, question, files }).await;
+        }
         let time_left = search.deadline.saturating_duration_since(Instant::now());
-        let similarities = match Box::pin(models.similarities(question, &texts, time_left)).await {
+        let similarities = match Box::pin(comparison.similarities(time_left)).await {
             Ok(found) => found,
             Err(fault) => {
                 let text =

@@ -3,7 +3,13 @@
 //! Shards are searched while files are being sent, so a slow client neither delays a shard nor uses
 //! up the deadline. Unread results count against the [response budget](crate::response_budget).
 
-use super::{ResolvedSearch, Root, check_request_fault, revision::Attempt, search_span};
+use super::{
+    ResolvedSearch, Root, check_request_fault,
+    first_page::{FirstPage, remove_sent},
+    merge::encoded_size,
+    revision::Attempt,
+    search_span,
+};
 use crate::response_budget::{Reader, Reservation, cut_off};
 use ax_model::{CodedError, ShardId};
 use ax_proto::search::{FileMatch, SearchEvent, SearchRequest, Summary, search_event::Event};
@@ -119,9 +125,29 @@ impl Root {
         resolved: &ResolvedSearch,
         queue: &mut EventQueue,
     ) -> Result<Summary, CodedError> {
-        let answer = self.gather(resolved, &queue.reservation).await?;
-        queue.make_ready(answer.files);
-        Ok(answer.summary.unwrap_or_default())
+        let reservation = queue.reservation.clone();
+        let early = match self.first_page(resolved).await {
+            FirstPage::Best(files) => files,
+            FirstPage::Complete(answer) => {
+                reservation.grow(encoded_size(&answer.files))?;
+                queue.make_ready(answer.files);
+                return Ok(answer.summary.unwrap_or_default());
+            }
+        };
+        reservation.grow(encoded_size(&early))?;
+        // `make_ready` would treat a client that waits for the remaining files as idle.
+        queue.waiting.extend(early.iter().cloned());
+        let mut search = std::pin::pin!(self.gather(resolved, &reservation));
+        let answer = loop {
+            tokio::select! {
+                answer = &mut search => break answer?,
+                () = queue.send_one(), if !queue.waiting.is_empty() => {}
+            }
+        };
+        let (mut files, mut summary) = (answer.files, answer.summary.unwrap_or_default());
+        reservation.release(encoded_size(&remove_sent(&early, &mut files, &mut summary)));
+        queue.make_ready(files);
+        Ok(summary)
     }
 
     /// Forwards each shard's files, in shard order.
@@ -175,7 +201,7 @@ struct EventQueue {
 impl EventQueue {
     /// Adds the results of a shard. Called once per shard.
     fn push(&mut self, shard: ShardId, files: Vec<FileMatch>) -> Result<(), CodedError> {
-        self.reservation.grow(files.iter().map(Message::encoded_len).sum())?;
+        self.reservation.grow(encoded_size(&files))?;
         self.early.insert(shard, files);
         while let Some(files) = self.early.remove(&self.next) {
             self.next.0 += 1;

@@ -1,29 +1,37 @@
 //! Describes how a structural pattern was parsed, and which languages were searched.
 
 use super::Root;
-use ax_proto::search::Advice;
+use ax_proto::search::{Advice, FileMatch};
 use ax_query::{Mode, Query};
 use ax_syntax::StructuralPattern;
 use std::sync::Arc;
 
-/// A query without `lang:` has many readings. These languages are described first.
+/// A query without `lang:` has many readings. The note describes the language of the best
+/// result, or else the first of these.
 const COMMON: [&str; 10] =
     ["Python", "JavaScript", "TypeScript", "Go", "Java", "Rust", "C", "C++", "C#", "Ruby"];
 const MAX_TREE_CHARS: usize = 300;
 
 impl Root {
-    pub(super) async fn about_structure(&self, query: &Arc<Query>) -> Option<Advice> {
+    pub(super) async fn about_structure(
+        &self,
+        query: &Arc<Query>,
+        files: &[FileMatch],
+    ) -> Option<Advice> {
         let query = query.subject(Mode::Structural).map(|_| query.clone())?;
-        let text =
-            ax_telemetry::blocking(move || describe(&ax_engine::structural_pattern(&query)?));
+        let found = files.first().map(|file| file.language.clone()).unwrap_or_default();
+        let text = ax_telemetry::blocking(move || {
+            describe(&ax_engine::structural_pattern(&query)?, &found)
+        });
         Some(Advice { text: text.await.ok()??, query: String::new() })
     }
 }
 
-fn describe(pattern: &StructuralPattern) -> Option<String> {
+fn describe(pattern: &StructuralPattern, preferred: &str) -> Option<String> {
     let mut all: Vec<_> = pattern.readings().collect();
     all.sort_by_key(|it| {
         (
+            it.language.name != preferred,
             COMMON.iter().position(|name| *name == it.language.name).unwrap_or(COMMON.len()),
             it.language.group,
         )

@@ -49,7 +49,6 @@ impl Root {
             return Summary { advice, ..summary };
         }
         if resolved.query.shape.mode.is_some() {
-            advice.extend(self.about_structure(&resolved.query).await);
             if is_empty {
                 advice.extend(self.about_imports(&resolved.query, &summary.version).await);
             }

@@ -21,6 +21,8 @@ enum Behaviour {
     Skewed {
         slow: Option<u32>,
     },
+    /// Answers a request for a page, but never one for all files.
+    OnlyPages,
     Dead,
     Silent,
     Busy,
@@ -71,7 +73,10 @@ impl Leaves for FakeLeaves {
             Behaviour::Dead => {
                 Err(LeafError { fault: fault(Code::ShardUnavailable), unreachable: true })
             }
-            Behaviour::Silent => std::future::pending().await,
+            Behaviour::OnlyPages if !search.request.options.unwrap().all => {
+                Ok(skewed_files(&search, &peer.id))
+            }
+            Behaviour::OnlyPages | Behaviour::Silent => std::future::pending().await,
             Behaviour::Busy => Err(fault(Code::Overloaded).into()),
             Behaviour::Behind => Err(fault(Code::WaitTimedOut).into()),
         }
@@ -398,4 +403,15 @@ async fn slow_shard_does_not_hold_back_the_second_round() {
     let answer = root.search(request(options)).await.unwrap();
     assert_eq!(answer.files[29].path, "00/29");
     assert!(!answer.summary.unwrap().partial);
+}
+
+#[tokio::test]
+async fn structural_stream_sends_its_best_files_before_any_shard_has_finished() {
+    let options = SearchOptions { all: true, timeout_ms: 300_000, ..Default::default() };
+    let request =
+        SearchRequest { query: "type:structural f($A) lang:go".into(), ..request(options) };
+    let root = root(&["me"], &[("me", Behaviour::OnlyPages)]);
+    let first = root.search_stream(request, Reader::default()).await.unwrap().next().await;
+    let Some(Event::File(file)) = first.unwrap().unwrap().event else { panic!("expected a file") };
+    assert_eq!(file.path, "00/00");
 }

@@ -5,7 +5,7 @@
 //! token is bound to the reader and their permissions. Binding it to the names in the readable set
 //! would invalidate the token whenever a repository was added, and break any wait for a push.
 
-use super::Root;
+use super::{EmbeddingAudit, Root};
 use crate::encryption::Encryptor;
 use ax_access::Readable;
 use ax_model::{Code, CodedError, Generation, Offset, ShardId, VersionToken};
@@ -22,23 +22,34 @@ pub struct Visibility {
     /// The key and the caller-specific purpose string for encrypting version tokens.
     seal: Option<(Encryptor, Arc<str>)>,
     is_concealed: bool,
+    pub(super) audit: Option<Arc<dyn EmbeddingAudit>>,
 }
 
 impl Visibility {
     /// Returns full visibility, for internal use and for all callers when sign-in is disabled.
     pub fn everything() -> Self {
-        Self { readable: Readable::everything(), seal: None, is_concealed: false }
+        Self { readable: Readable::everything(), seal: None, is_concealed: false, audit: None }
     }
 
     /// Returns the visibility of a caller who may not read any repository.
     pub fn nothing() -> Self {
-        Self { readable: Readable::nothing(), seal: None, is_concealed: false }
+        Self { readable: Readable::nothing(), seal: None, is_concealed: false, audit: None }
     }
 
     /// Creates the visibility of the caller `holder`. If `is_concealed` is true, version tokens are
     /// encrypted.
     pub fn new(readable: Readable, sealer: Encryptor, holder: &str, is_concealed: bool) -> Self {
-        Self { readable, seal: Some((sealer, format!("version of {holder}").into())), is_concealed }
+        Self {
+            readable,
+            seal: Some((sealer, format!("version of {holder}").into())),
+            is_concealed,
+            audit: None,
+        }
+    }
+
+    /// Sets the log that records this caller's embedding requests.
+    pub fn audited_by(self, audit: Arc<dyn EmbeddingAudit>) -> Self {
+        Self { audit: Some(audit), ..self }
     }
 }
 

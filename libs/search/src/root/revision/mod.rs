@@ -13,7 +13,7 @@ mod targets;
 
 pub(super) use targets::{AT_ONCE, check_filters, selected_repositories};
 
-use super::{ResolvedSearch, Root, merge::best_files};
+use super::{ResolvedSearch, Root, merge::best_files, merge::encoded_size};
 use crate::{leaf::convert::unpack, response_budget::Reservation};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{Advice, FileMatch, Group, SearchOptions, SearchResponse, Summary};
@@ -94,11 +94,8 @@ impl Root {
             let indexed = self.gather_files(&index_search(&search, &scanned), reservation).await?;
             let reserved = scanned.file_bytes + encoded_size(&indexed.files);
             let mut response = self.combine(&search, &targets, indexed, scanned);
-            response
-                .summary
-                .get_or_insert_default()
-                .advice
-                .extend(self.about_structure(&search.query).await);
+            let note = self.about_structure(&search.query, &response.files).await;
+            response.summary.get_or_insert_default().advice.extend(note);
             reservation.grow(encoded_size(&response.files).saturating_sub(reserved))?;
             Ok(Attempt::Searched(Box::new(response)))
         })
@@ -137,10 +134,6 @@ impl Root {
         summary.advice.extend(self.about_history(&search.query));
         SearchResponse { files, summary: Some(summary) }
     }
-}
-
-fn encoded_size(files: &[FileMatch]) -> usize {
-    files.iter().map(Message::encoded_len).sum()
 }
 
 /// Returns the search for `rest`, which is the query without its revision.

@@ -33,11 +33,13 @@ async fn citations_are_checked_and_excluded_code_never_reaches_the_model() {
         calls("read_diff", json!({"repo": "vault"})),
         calls("search_code", json!({"query": "retry rev:main~0", "mode": "query"})),
         calls("remove_repository", json!({"repo": "shop"})),
-        says("\u{1b}[2J\nSee [shop:net.py:9-11], net.py:4, [shop:net.py:99] [shop:made/up.py:1] [shop:other.py:1] [vault:key.py:1]"),
+        says("\u{1b}[2J\nSee [shop:net.py:9-11], net.py:4, [shop:net.py:99] [shop:made/up.py:1] [shop:other.py:1] [vault:key.py:1] \
+            [shop:net.py] [shop:nope.go] [shop:net.py:1-2, 800-900]"),
     ]);
     let (status, text) = ax(&server, &["ask", "where do we retry?"]).await;
     let marked = "See [shop:net.py:9-11], net.py:4, [shop:net.py:99] (the file has no such lines) [shop:made/up.py:1] (not in the index) \
-        [shop:other.py:1] (the model did not read this file) [vault:key.py:1] (not in the index)";
+        [shop:other.py:1] (the model did not read this file) [vault:key.py:1] (not in the index) \
+        [shop:net.py] [shop:nope.go] (not in the index) [shop:net.py:1-2, 800-900 (the file has no such lines)]";
     assert!(
         status == 0
             && text.contains(marked)

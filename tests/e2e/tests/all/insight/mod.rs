@@ -2,6 +2,7 @@
 
 mod ask;
 mod model;
+mod permissions;
 mod questions;
 mod review;
 mod structure;

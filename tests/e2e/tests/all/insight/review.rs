@@ -93,3 +93,32 @@ async fn review_reports_callers_tests_secrets_monitors_and_reviewers() {
         "used-elsewhere used-elsewhere secret no-test"
     );
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn review_follows_re_exports_and_omits_unused_private_names() {
+    let folder = tempfile::tempdir().unwrap();
+    let define = |names: &str| {
+        names.split(' ').map(|it| format!("def {it}():\n    pass\n")).collect::<String>()
+    };
+    let files = [
+        ("pay/__init__.py", "from .api import charge, kept\n"),
+        ("pay/api.py", &define("charge kept moved _used _unused")),
+        ("pay/test.py", &define("fake_card test_card")),
+    ];
+    let pay = repository(folder.path(), "pay", &files).await;
+    let imports = "from pay import charge\nfrom pay.api import kept, moved, _used\nfrom pay.test import fake_card\n";
+    let shop = repository(folder.path(), "shop", &[("cart.py", imports)]).await;
+    pay.git(&["checkout", "-qb", "topic"]).await.unwrap();
+    pay.write("pay/__init__.py", "from .core import kept\n").unwrap();
+    pay.write("pay/api.py", format!("from .core import kept\n{}", define("charge"))).unwrap();
+    pay.write("pay/core.py", define("kept moved")).unwrap();
+    pay.write("pay/test.py", "import os\n").unwrap();
+    pay.commit("Reorganise").await.unwrap();
+    pay.checkout("main").await.unwrap();
+    let server = serve(folder.path(), &[&pay, &shop], &[]).await;
+    let text = ax(&server, &["review", "main..topic", "--repo", "pay", "--json"]).await.1;
+    let changes = &serde_json::from_str::<Value>(&text).expect(&text)["interface_changes"];
+    assert_eq!(column(changes, "name"), "charge moved _used fake_card", "{text}");
+    assert_eq!(column(changes, "old_path"), "pay/__init__.py pay/api.py pay/api.py pay/test.py");
+    assert_eq!(column(&changes[0]["callers"], "line"), "1", "{text}");
+}

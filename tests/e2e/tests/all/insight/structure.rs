@@ -104,3 +104,33 @@ async fn git_applies_the_patches_however_files_were_saved() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn stream_with_an_early_page_has_each_file_once_and_in_rank_order() {
+    let folder = tempfile::tempdir().unwrap();
+    let repo = repository(folder.path(), "shop", &[("a.txt", "")]).await;
+    for number in 0..400 {
+        repo.write(
+            &format!("{number}.go"),
+            format!("package a\nfunc f() {{\n{}}}\n", "old(1)\n".repeat(1 + number % 30)),
+        )
+        .unwrap();
+    }
+    repo.commit("Second").await.unwrap();
+    let server = serve(folder.path(), &[&repo], &[]).await;
+    let query = "type:structural old($A)";
+    for size in [("all", "true"), ("limit", "200")] {
+        let whole = server.api().search(query, &[size]).await.unwrap();
+        let (_, events) =
+            server.api().get_text("/api/v1/search/stream", &[("q", query), size]).await.unwrap();
+        let data = events.lines().filter_map(|line| line.strip_prefix("data: "));
+        let mut files: Vec<serde_json::Value> =
+            data.map(|it| serde_json::from_str(it).unwrap()).collect();
+        let summary = files.pop().unwrap();
+        assert!(
+            summary["partial"] == false && summary.to_string().contains("Parsed in Go"),
+            "{summary}"
+        );
+        assert_eq!(column(&files.into(), "path"), column(&whole["files"], "path"));
+    }
+}
