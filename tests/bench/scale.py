@@ -70,6 +70,7 @@ def parse_options() -> argparse.Namespace:
         help="numbers of shards for fan-out (default: 4 16 64)")
     add("--nodes", metavar="N", type=positive_integer, nargs="+", default=[1, 2, 4],
         help="numbers of query nodes for fan-out (default: 1 2 4)")
+    add("--no-symbols", action="store_true", help="do not extract symbols for fan-out, which shortens its imports")
     add("--rounds", metavar="N", type=positive_integer, default=5,
         help="number of times to run each query (default: %(default)s)")
     add("--pushes", metavar="N", type=positive_integer, default=20,
@@ -126,6 +127,8 @@ def measure(options: argparse.Namespace, plan: list[stages.Stage], scratch: Path
     if "fan-out" in options.parts:
         for num_shards in sorted(set(options.shards)):
             with Deployment(options.binary, scratch / "cluster") as deployment:
+                if options.no_symbols:
+                    deployment.settings["AX_INDEXER__SYMBOLS"] = "false"
                 cluster = Cluster(deployment, num_shards)
                 for stage in plan:
                     cluster.measure(stage, sorted(set(options.nodes)), options.rounds, report.fan_out)

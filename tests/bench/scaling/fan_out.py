@@ -62,6 +62,7 @@ class Cluster:
         }
         self.writers = [self.start_role(role, role, 0) for role in ("coordinator", "indexer", "ingest")]
         self.nodes: list[QueryNode] = []
+        self.queries: list[str] = []
         self.resize(1)
 
     def start_backend(self, name: str, second_port_flag: str) -> int:
@@ -104,7 +105,8 @@ class Cluster:
     def measure(self, stage: Stage, node_counts: list[int], rounds: int, rows: list[FanOutRow]) -> None:
         self.resize(1)
         import_stage(self.deployment, self.nodes[0].api, stage)
-        queries = searches.queries_with_results(self.nodes[0].api)
+        # Every size uses the queries of the first, so that the sizes can be compared.
+        queries = self.queries = self.queries or searches.queries_with_results(self.nodes[0].api)
         if not queries:
             raise BenchmarkError(f"none of the benchmark's queries has results at the size `{stage.size}`")
         for num_nodes in node_counts:
@@ -119,16 +121,19 @@ class Cluster:
             figures["idle, % of a core"] = 100 * idle_cores
             for measure in ("first-page", "counting"):
                 figures |= self.measure_queries(queries, measure, rounds, idle_cores)
+            say(", ".join(f"{name}: {value:.1f}" for name, value in figures.items() if "CPU" in name))
             rows.append(FanOutRow(stage.size, self.num_shards, num_nodes, figures))
 
     def measure_queries(self, queries: list[str], measure: str, rounds: int, idle_cores: float) -> Figures:
         """Sends one query at a time to the nodes in turn, and adds up the CPU time that they use beyond idling."""
 
+        verified: list[int] = []
+
         def run_round() -> list[float]:
             seconds = []
             for number, query in enumerate(queries):
                 api = self.nodes[number % len(self.nodes)].api
-                api.search(query, measure)
+                verified.append(api.search(query, measure)["summary"]["num_bytes_verified"])
                 seconds.append(api.last_seconds)
             return seconds
 
@@ -140,4 +145,5 @@ class Cluster:
             seconds += run_round()
         cpu = total_cpu_seconds(daemons) - before - idle_cores * (time.monotonic() - started)
         name = measure.replace("-", " ")
-        return {f"{name}, CPU-ms": 1000 * cpu / len(seconds)} | searches.percentiles(name, seconds)
+        means = {f"{name}, CPU-ms": 1000 * cpu / len(seconds), f"{name}, MB read": sum(verified) / len(verified) / 1e6}
+        return means | searches.percentiles(name, seconds)

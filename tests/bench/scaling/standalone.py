@@ -44,6 +44,7 @@ class Standalone:
         self.admin.call("repos", {"source": str(self.pushes), "name": "pushes"})
         self.wait_for_commit()
         self.totals: Figures = {}
+        self.queries: list[str] = []
 
     def measure(self, stage: Stage) -> None:
         """Adds each result to the report at once, so that a later failure does not lose it."""
@@ -92,7 +93,8 @@ class Standalone:
         }
 
     def measure_searches(self, stage: Stage) -> Figures:
-        queries = searches.queries_with_results(self.admin)
+        # Every size uses the queries of the first, so that the sizes can be compared.
+        queries = self.queries = self.queries or searches.queries_with_results(self.admin)
         figures: Figures = {"queries with results": len(queries)}
         figures |= searches.measure_latency(self.admin, queries, self.effort.rounds)
         restricted: Figures = {
