@@ -75,12 +75,12 @@ fn full() -> String {
 }
 
 impl Status {
-    /// Returns the current status. This never fails: unknown fields are left empty.
-    pub async fn report(&self) -> StatusBody {
-        self.report_with(Listed::All).await
+    /// Returns the current status, without the healthy repositories if there are many.
+    pub async fn brief_report(&self) -> StatusBody {
+        self.report_with(Listed::Brief).await
     }
 
-    /// Like [`Self::report`], but lists only some of the repositories.
+    /// Returns the current status. This never fails: unknown fields are left empty.
     pub(crate) async fn report_with(&self, listed: Listed) -> StatusBody {
         let why_not = self.readiness.why_not();
         let QuarantinedChanges { changes, total, unknown, failure } =

@@ -8,7 +8,10 @@ use crate::{cluster_view::ClusterView, stale_sources::stale};
 use ax_cluster::{IngestProgress, Role};
 use ax_model::{Code, now_ms};
 use ax_proto::search::StaleSource;
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, Weak},
+    time::Duration,
+};
 
 /// Interval between updates of the list.
 const UPDATE_EVERY: Duration = Duration::from_secs(1);
@@ -17,6 +20,7 @@ const UPDATE_EVERY: Duration = Duration::from_secs(1);
 /// for `grace`.
 pub async fn follow(view: ClusterView, grace: Duration) {
     let mut without_ingest_since = None;
+    let (mut scanned, mut failures) = (Weak::new(), Vec::new());
     loop {
         let (now, registrations) = (now_ms(), view.registrations.rows());
         let has_ingest = view.members.rows().values().any(|member| member.role() == Role::Ingest);
@@ -32,8 +36,11 @@ pub async fn follow(view: ClusterView, grace: Duration) {
             sources.push(stale(String::new(), code, now - to_ms(lost_for)));
         }
         let progress = view.progress.rows();
-        let failing = progress.values().filter_map(failing);
-        sources.extend(failing.filter(|source| registrations.contains_key(&source.repo)));
+        if !scanned.ptr_eq(&Arc::downgrade(&progress)) {
+            scanned = Arc::downgrade(&progress);
+            failures = progress.values().filter_map(failing).collect();
+        }
+        sources.extend(failures.iter().filter(|it| registrations.contains_key(&it.repo)).cloned());
         sources.retain(|source| now - source.since_ms >= to_ms(grace));
         {
             let mut unregistered = view.sources.unregistered.lock();

@@ -8,6 +8,7 @@ mod code_owners;
 pub(crate) mod current_repositories;
 pub(crate) mod each_definition;
 pub(crate) mod mask;
+mod repository_list;
 mod scope;
 
 use crate::{
@@ -16,17 +17,16 @@ use crate::{
     snapshot::current_repositories::{CurrentRepositories, RankingFacts},
     util::bit_set::BitSet,
 };
-use ax_model::{DocKey, RepoName, RepositoryInfo};
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, OnceLock},
-};
+use ax_model::{DocKey, RepoName};
+use std::sync::{Arc, OnceLock};
 
 /// Segments that are searched together, oldest first. Immutable, and cheap to clone.
 #[derive(Debug, Clone, Default)]
 pub struct Snapshot {
     pub(crate) parts: Vec<LiveSegment>,
     repositories: CurrentRepositories,
+    /// Built by the first listing, and shared by all masked views of this snapshot.
+    records_by_name: Arc<OnceLock<Vec<repository_list::RecordPosition>>>,
 }
 
 /// A segment and its live documents.
@@ -67,6 +67,7 @@ impl Snapshot {
             let known_facts = Arc::default();
             self.parts.push(LiveSegment { segment, live, repositories, known_facts, mask: None });
         }
+        self.records_by_name = Arc::default();
         // Sharing the records any earlier would make each segment copy them.
         for part in &mut self.parts {
             part.repositories = self.repositories.clone();
@@ -85,35 +86,6 @@ impl Snapshot {
     /// Returns the segments, oldest first.
     pub fn segments(&self) -> impl ExactSizeIterator<Item = &Arc<Segment>> {
         self.parts.iter().map(|part| &part.segment)
-    }
-
-    /// Returns the record of every repository that has not been deleted, sorted by name.
-    pub fn repositories(&self) -> Vec<RepositoryInfo> {
-        self.repositories_named(|_| true).cloned().collect()
-    }
-
-    /// Like [`Self::repositories`], but only for the names that `is_wanted` accepts, and without
-    /// copying the records.
-    pub fn repositories_named(
-        &self,
-        is_wanted: impl Fn(&str) -> bool,
-    ) -> impl Iterator<Item = &RepositoryInfo> {
-        let mut found = Vec::new();
-        let mut deleted = BTreeSet::new();
-        for part in self.parts.iter().rev() {
-            let is_visible = |at| part.mask.as_ref().is_none_or(|mask| mask.records.has(at));
-            let records = (0..).zip(&part.segment.repositories);
-            for (_, info) in records.filter(|(at, info)| !info.is_copy && is_visible(*at)) {
-                if is_wanted(info.name.as_str()) && !deleted.contains(info.name.as_str()) {
-                    found.push(info);
-                }
-            }
-            deleted.extend(part.segment.deleted_repositories());
-        }
-        // The sort is stable, so the newest record of each repository stays first.
-        found.sort_by(|a, b| a.name.cmp(&b.name));
-        found.dedup_by(|a, b| a.name == b.name);
-        found.into_iter()
     }
 
     /// Lists up to `limit` files in `repo` that have no indexed text, in path order starting after

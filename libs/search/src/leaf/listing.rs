@@ -8,7 +8,16 @@ use ax_proto::search::{ListRequest, ListResponse};
 use ax_query::Query;
 use std::cmp::Reverse;
 
-/// With a `query`, lists only the repositories that have a matching branch that is not indexed.
+/// Returns the query that filters a listing, or an empty string.
+pub(super) fn query_text(request: &ListRequest) -> &str {
+    if request.selecting_query.is_empty() {
+        &request.unindexed_branches_query
+    } else {
+        &request.selecting_query
+    }
+}
+
+/// Lists a page of repositories. `query` is the parsed [`query_text`].
 pub(super) fn repositories(
     snapshot: &Snapshot,
     request: &ListRequest,
@@ -18,27 +27,42 @@ pub(super) fn repositories(
     if let Some(part) = &request.name_contains {
         return best_repositories(snapshot, part, limit);
     }
-    let filters = query.map(branch_filters);
-    let has_branch = |info: &&RepositoryInfo| {
-        let Some(filters) = &filters else { return true };
-        info.branches_left_out.iter().any(|branch| {
+    let filters = query.map(branch_filters).unwrap_or_default();
+    let is_wanted = |info: &&RepositoryInfo| {
+        let Some(query) = query else { return true };
+        let matches = |branch: &String| {
             filters.iter().any(|filter| matches_branch(filter, branch, &info.default_branch))
-        })
+        };
+        if request.selecting_query.is_empty() {
+            return info.branches_left_out.iter().any(matches);
+        }
+        query.expr.may_match_repository(info.name.as_str())
+            && (!request.with_indexed_branch || info.branches.iter().any(|it| matches(&it.name)))
     };
-    let is_wanted = |name: &str| {
-        (request.repo.is_empty() || name == request.repo) && name > request.after.as_str()
-    };
-    let mut found = snapshot.repositories_named(is_wanted).filter(has_branch);
+    let mut found = snapshot
+        .repositories_from(request.repo.as_str().max(&request.after))
+        .skip_while(|info| info.name.as_str() == request.after)
+        .take_while(|info| request.repo.is_empty() || info.name.as_str() == request.repo)
+        .filter(is_wanted);
     let repositories = found.by_ref().take(limit).map(convert::repository).collect();
     ListResponse { repositories, more: found.next().is_some(), ..Default::default() }
 }
 
 fn best_repositories(snapshot: &Snapshot, part: &str, limit: usize) -> ListResponse {
-    let found = snapshot.repositories_named(|name| name.to_lowercase().contains(part));
+    let found =
+        snapshot.repositories_from("").filter(|it| it.name.as_str().to_lowercase().contains(part));
     let mut found: Vec<&RepositoryInfo> = found.collect();
-    found.sort_by_key(|info| (Reverse(info.facts.rank), info.name.as_str().len()));
-    let repositories = found.into_iter().take(limit).map(convert::repository).collect();
+    if found.len() > limit {
+        found.select_nth_unstable_by_key(limit, |info| suggestion_order(info));
+        found.truncate(limit);
+    }
+    found.sort_by_key(|info| suggestion_order(info));
+    let repositories = found.into_iter().map(convert::repository).collect();
     ListResponse { repositories, ..Default::default() }
+}
+
+fn suggestion_order(info: &RepositoryInfo) -> impl Ord {
+    (Reverse(info.facts.rank), info.name.as_str().len(), &info.name)
 }
 
 pub(super) fn skipped(
@@ -64,5 +88,86 @@ fn drop_last_path(page: &mut Vec<SkippedDoc>) {
         && page.first().is_some_and(|first| first.path != last)
     {
         page.retain(|doc| doc.path != last);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ax_engine::{BuildOptions, Segment, SegmentBuilder};
+    use ax_model::{BranchHead, Generation, OffsetRange, SegmentId, ShardId};
+    use std::{path::Path, sync::Arc};
+
+    /// Builds a segment of repositories that have one branch each.
+    fn segment(folder: &Path, id: &str, repos: &[(&str, &str)]) -> Arc<Segment> {
+        let options = BuildOptions {
+            shard: ShardId(0),
+            generation: Generation(1),
+            id: SegmentId(id.into()),
+            symbols: false,
+            scratch_dir: folder.into(),
+        };
+        let mut builder = SegmentBuilder::new(options).unwrap();
+        for (name, branch) in repos {
+            builder.repository(&RepositoryInfo {
+                name: RepoName::new(*name).unwrap(),
+                source: String::new(),
+                default_branch: (*branch).into(),
+                branches: vec![BranchHead { name: (*branch).into(), commit: String::new() }],
+                history: Default::default(),
+                branches_left_out: Vec::new(),
+                num_files: 0,
+                num_bytes: 0,
+                num_skipped: 0,
+                spread: 1,
+                committed_at_ms: 0,
+                indexed_at_ms: 0,
+                facts: Default::default(),
+                is_copy: false,
+            });
+        }
+        builder.finish(OffsetRange::default(), &folder.join(id)).unwrap();
+        Segment::open(&folder.join(id)).unwrap()
+    }
+
+    fn list(snapshot: &Snapshot, request: ListRequest) -> String {
+        let query = Some(query_text(&request))
+            .filter(|it| !it.is_empty())
+            .map(|it| ax_query::parse(it, &Default::default()).unwrap());
+        let page = repositories(snapshot, &request, query.as_ref(), 2);
+        let names = page.repositories.iter().map(|it| it.name.as_str());
+        names.chain(page.more.then_some("more")).collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn listings_are_filtered_and_use_the_newest_visible_records() {
+        let (folder, all) = (tempfile::tempdir().unwrap(), ListRequest::default);
+        let old =
+            Snapshot::new(vec![segment(folder.path(), "1", &[("api", "dev"), ("shop", "dev")])])
+                .unwrap();
+        assert_eq!(list(&old, all()), "api shop");
+        let new = old
+            .with_newer(segment(
+                folder.path(),
+                "2",
+                &[("api", "main"), ("Pay", "main"), ("zip", "dev")],
+            ))
+            .unwrap();
+        // The masked view builds the list that the other listings share.
+        let masked =
+            new.masked(|segment| segment.mask(|name| name == "shop").map(Arc::new)).unwrap();
+        assert_eq!(list(&masked, all()), "shop");
+        let selecting = |query: &str| ListRequest { selecting_query: query.into(), ..all() };
+        for (request, expected) in [
+            (all(), "Pay api more"),
+            (ListRequest { after: "api".into(), ..all() }, "shop zip"),
+            (ListRequest { repo: "shop".into(), ..all() }, "shop"),
+            (ListRequest { repo: "sho".into(), ..all() }, ""),
+            (ListRequest { name_contains: Some("p".into()), ..all() }, "Pay api"),
+            (selecting("x repo:i branch:dev"), "api zip"),
+            (ListRequest { with_indexed_branch: true, ..selecting("x repo:i branch:dev") }, "zip"),
+        ] {
+            assert_eq!(list(&new, request), expected);
+        }
     }
 }

@@ -244,7 +244,7 @@ impl Leaf {
             0 => DEFAULT_LIST,
             limit => limit,
         };
-        let query = match request.unindexed_branches_query.as_str() {
+        let query = match listing::query_text(&request) {
             "" => None,
             text => Some(query_parsing::parse(text, Instant::now() + DEFAULT_TIMEOUT).await?),
         };

@@ -36,8 +36,12 @@ impl Root {
         let query = &resolved.query;
         let mut known: Vec<(&Matcher, Known)> =
             branch_filters(query).into_iter().map(|matcher| (matcher, Known::default())).collect();
-        // A search with results rarely needs a notice, so avoid listing every repository for it.
-        if known.is_empty() || !is_empty && !self.may_have_unindexed_branch(&resolved.text).await {
+        if known.is_empty() {
+            return Vec::new();
+        }
+        // Few searches need a notice, so avoid listing every repository for the others.
+        let exists = !is_empty || self.confirms_indexed_branches(resolved).await;
+        if exists && !self.may_have_unindexed_branch(&resolved.text).await {
             return Vec::new();
         }
         let Ok(all) = self.all_repositories().await else { return Vec::new() };

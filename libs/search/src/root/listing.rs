@@ -1,7 +1,10 @@
 //! Lists repositories and skipped files, and reads individual files from the shards that contain
 //! them.
 
-use super::Root;
+use super::{
+    ResolvedSearch, Root,
+    branches::{branch_filters, matches_branch},
+};
 use ax_model::{Code, CodedError, RepoName, Router, ShardId, VersionToken};
 use ax_proto::search::{
     FileRequest, FileResponse, ListRequest, ListResponse, Missing, Repository, SkippedFile,
@@ -84,7 +87,12 @@ impl Root {
         after: &str,
         limit: u32,
     ) -> Result<RepositoryPage, CodedError> {
-        let request = ListRequest { limit, after: after.to_owned(), ..Default::default() };
+        self.repository_page(ListRequest { limit, after: after.to_owned(), ..Default::default() })
+            .await
+    }
+
+    async fn repository_page(&self, request: ListRequest) -> Result<RepositoryPage, CodedError> {
+        let limit = request.limit;
         let (lists, missing) = self.list_everywhere(request).await?;
         let mut page = RepositoryPage { missing, ..Default::default() };
         for list in lists {
@@ -100,10 +108,25 @@ impl Root {
 
     /// Lists all repositories.
     pub async fn all_repositories(&self) -> Result<RepositoryPage, CodedError> {
+        self.candidate_repositories("").await
+    }
+
+    /// Lists the repositories that the `repo:` filters of `query` allow. Nodes of older releases also
+    /// return the others.
+    pub(super) async fn candidate_repositories(
+        &self,
+        query: &str,
+    ) -> Result<RepositoryPage, CodedError> {
         let mut all = RepositoryPage { more: true, ..Default::default() };
         while all.more {
             let after = all.repositories.last().map_or("", |last| last.name.as_str());
-            let page = self.repositories(after, PAGE).await?;
+            let request = ListRequest {
+                limit: PAGE,
+                after: after.to_owned(),
+                selecting_query: query.to_owned(),
+                ..Default::default()
+            };
+            let page = self.repository_page(request).await?;
             all.more = page.more;
             all.repositories.extend(page.repositories);
             all.missing.extend(page.missing);
@@ -141,6 +164,27 @@ impl Root {
         let request = ListRequest { unindexed_branches_query, limit: 1, ..Default::default() };
         let Ok((lists, _)) = self.list_everywhere(request).await else { return true };
         lists.iter().any(|list| !list.repositories.is_empty())
+    }
+
+    /// Returns true if each `branch:` filter is known to match an indexed branch of a searched
+    /// repository. This reads one record per shard, so false only means that a full listing is needed.
+    pub(super) async fn confirms_indexed_branches(&self, search: &ResolvedSearch) -> bool {
+        let request = ListRequest {
+            selecting_query: search.text.to_string(),
+            with_indexed_branch: true,
+            limit: 1,
+            ..Default::default()
+        };
+        let Ok((lists, _)) = self.list_everywhere(request).await else { return false };
+        let found = lists.iter().flat_map(|list| &list.repositories);
+        let searched = found.filter(|repo| search.query.expr.may_match_repository(&repo.name));
+        branch_filters(&search.query).into_iter().all(|filter| {
+            searched.clone().any(|repo| {
+                repo.branches
+                    .iter()
+                    .any(|it| matches_branch(filter, &it.name, &repo.default_branch))
+            })
+        })
     }
 
     /// Returns the record of one repository, or `None` if it is not in the index.

@@ -26,8 +26,7 @@ pub(super) fn routes() -> Router<HttpState> {
 async fn show(visit: Visit) -> Result<Response, CodedError> {
     let call = &visit.state;
     Section::Status.check(call)?;
-    // The API operation would encode and decode every repository's progress only to count them.
-    let status = call.status.report().await;
+    let status = call.status.brief_report().await;
     Ok(Section::Status.page(call, "Cluster status", &render(&status)))
 }
 
@@ -74,7 +73,7 @@ fn totals(status: &StatusBody) -> Markup {
     let lag: Option<u64> = lags.sum();
     let failing = status.repositories.iter().filter(|repo| !repo.failure.is_empty()).count();
     let figures = [
-        ("Repositories", number(status.repositories.len() as u64)),
+        ("Repositories", number((status.repositories.len() + status.num_omitted) as u64)),
         ("Failing imports", number(failing as u64)),
         ("Total lag", lag.map_or_else(|| "unknown".to_owned(), number)),
         ("Generation", status.generation.to_string()),

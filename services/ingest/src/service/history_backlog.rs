@@ -1,11 +1,13 @@
 //! Lets the repositories with waiting commits take turns, one at a time and after all other work.
 
 use super::IngestService;
-use std::collections::VecDeque;
+use std::collections::{HashSet, VecDeque};
 
 #[derive(Default)]
 pub(super) struct HistoryBacklog {
     waiting: VecDeque<String>,
+    /// The names in `waiting`.
+    queued: HashSet<String>,
     /// The repository whose turn is running.
     pub running: Option<String>,
 }
@@ -13,8 +15,7 @@ pub(super) struct HistoryBacklog {
 impl IngestService {
     /// Queues a repository if it has waiting commits.
     pub(super) fn note_waiting_commits(&mut self, name: &str) {
-        if self.has_waiting_commits(name) && !self.history.waiting.iter().any(|known| known == name)
-        {
+        if self.has_waiting_commits(name) && self.history.queued.insert(name.to_owned()) {
             self.history.waiting.push_back(name.to_owned());
         }
     }
@@ -24,11 +25,12 @@ impl IngestService {
         while self.history.running.is_none()
             && let Some(name) = self.history.waiting.pop_front()
         {
+            self.history.queued.remove(&name);
             if !self.has_waiting_commits(&name) {
                 continue;
             }
             if !self.scheduler.borrow(&name) {
-                return self.history.waiting.push_back(name);
+                return self.note_waiting_commits(&name);
             }
             self.history.running = Some(name.clone());
             self.start(&name);

@@ -71,8 +71,7 @@ fn is_shown(deps: &Deps, said: &IngestProgress) -> bool {
 
 /// Checks whether two rows are equal, ignoring times and counts.
 fn is_same(one: &IngestProgress, other: &IngestProgress) -> bool {
-    let said = |row: &IngestProgress| (row.phase.clone(), row.failure.clone(), row.version.clone());
-    said(one) == said(other)
+    (&one.phase, &one.failure, &one.version) == (&other.phase, &other.failure, &other.version)
         && one.registration_number == other.registration_number
         && one.notes == other.notes
 }

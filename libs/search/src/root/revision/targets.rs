@@ -46,7 +46,10 @@ impl Root {
         if !self.has_history() {
             return if filter.is_certain { Err(disabled()) } else { Ok(Err(None)) };
         }
-        let all = match self.all_repositories().await {
+        if rest.shape.history.is_none() && self.confirms_indexed_branches(resolved).await {
+            return Ok(Err(None));
+        }
+        let all = match self.candidate_repositories(&resolved.text).await {
             Err(_) if !filter.is_certain => return Ok(Err(None)),
             all => all?,
         };
