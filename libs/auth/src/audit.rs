@@ -44,7 +44,8 @@ pub struct AuditEntry {
     /// The request path from the first route parameter onwards, with secrets removed.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub target: String,
-    /// Outcome of the request: `begun`, `done`, `refused` or `failed`.
+    /// Outcome of the request: `begun`, `done`, `refused` or `failed`. An embedding request has only
+    /// one entry, with `requested`.
     pub outcome: &'static str,
     /// Stable error code. Empty unless the request was refused or failed.
     #[serde(skip_serializing_if = "str::is_empty")]

@@ -33,7 +33,7 @@ impl EmbeddingAudit for CallerAudit {
         let EmbeddingRequest { request_id, model, question, files } = request;
         Box::pin(self.gate.model_audit_log().write(AuditEntry {
             action: "model embeddings".to_owned(),
-            outcome: "begun",
+            outcome: "requested",
             details: json!({ "model": model, "question": question, "files": files }),
             request_id: request_id.to_owned(),
             ..self.entry.clone()

@@ -111,6 +111,7 @@ pub async fn run(args: RewriteArgs) -> Result<ExitCode, ApiError> {
 /// Writes all patches or none, because git may accept a truncated patch. A new directory appears in
 /// one step. An existing one may be a mount point or the working directory, so it is not replaced.
 fn write(folder: &Path, all: &[RepositoryPatch]) -> io::Result<()> {
+    let folder = folder.components().as_path(); // without a trailing `/.`
     let (suffix, exists) = (format!("incomplete-{}", std::process::id()), folder.exists());
     let staging = if exists { folder.join(suffix) } else { folder.with_added_extension(suffix) };
     let names: Vec<_> =

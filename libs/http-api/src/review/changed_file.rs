@@ -38,8 +38,8 @@ impl ChangedFile {
         Ok(Self {
             old: declared(&diff.old_path, old)?,
             new: declared(&diff.new_path, new)?,
-            old_exports: exports(&diff.old_path, old),
-            new_exports: exports(&diff.new_path, new),
+            old_exports: exports(&diff.old_path, old)?,
+            new_exports: exports(&diff.new_path, new)?,
             inline_tests,
             diff,
         })

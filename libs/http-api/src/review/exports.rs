@@ -1,9 +1,9 @@
 //! Lists the names that a file makes public without defining them: re-exports and Rust modules.
 
 use super::definitions::Declared;
-use ax_syntax::Kind;
+use ax_syntax::{Budget, Kind, OutlineError};
 use regex::Regex;
-use std::sync::LazyLock;
+use std::{ops::Range, sync::LazyLock};
 
 /// The name of an export such as `pub use a::*`, which may provide any name.
 pub(super) const WILDCARD: &str = "*";
@@ -13,39 +13,58 @@ static STATEMENTS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
     [
         r"(?m)^[ \t]*from +\S+ +import *(?:\(([^)]*)\)|((?:\\\r?\n|.)*))",
         r"(?m)^[ \t]*pub (?:use ([^;]*)|mod (\w+))",
-        r"(?m)^export *(?:type *)?(?:\{([^}]*)\}|(\*(?: as \w+)?))",
+        r"(?m)^export *(?:type *)?(?:\{([^}]*)\}|(\*(?: as \w+)?)[^;\n]*)",
     ]
     .map(|it| Regex::new(it).expect("the regex is valid"))
 });
 
-pub(super) fn exports(path: &str, text: &str) -> Vec<Declared> {
-    let language = ax_syntax::detect(path, text.as_bytes()).map_or("", |it| it.name);
-    let (statement, comment) = match language {
-        "Python" => (&STATEMENTS[0], "#"),
-        "Rust" => (&STATEMENTS[1], "//"),
-        "JavaScript" | "TypeScript" | "TSX" => (&STATEMENTS[2], "//"),
-        _ => return Vec::new(),
+pub(super) fn exports(path: &str, text: &str) -> Result<Vec<Declared>, OutlineError> {
+    let Some(language) = ax_syntax::detect(path, text.as_bytes()) else { return Ok(Vec::new()) };
+    let statement = match language.name {
+        "Python" => &STATEMENTS[0],
+        "Rust" => &STATEMENTS[1],
+        "JavaScript" | "TypeScript" | "TSX" => &STATEMENTS[2],
+        _ => return Ok(Vec::new()),
     };
-    let code: Vec<_> = text.lines().filter_map(|line| line.split(comment).next()).collect();
-    let (code, mut all, mut line, mut counted) = (code.join("\n"), Vec::new(), 1, 0);
+    let outline =
+        ax_syntax::outline(language, text.as_bytes(), &Budget::default())?.unwrap_or_default();
+    let (code, mut all, mut line, mut counted) = (blanked(text, &outline.prose), Vec::new(), 1, 0);
+    let (mut definitions, mut enclosing) = (outline.definitions.iter().peekable(), Vec::new());
     for found in statement.captures_iter(&code) {
-        let start = found.get_match().start();
+        let Range { start, end } = found.get_match().range();
         line += code[std::mem::replace(&mut counted, start)..start].matches('\n').count() as u32;
-        let signature =
-            format!("{:.200}", found[0].split_whitespace().collect::<Vec<_>>().join(" "));
+        enclosing.extend(std::iter::from_fn(|| definitions.next_if(|it| it.start < start)));
+        enclosing.retain(|it| it.whole_end > start);
+        if enclosing.iter().any(|it| it.kind != Kind::Module) {
+            continue;
+        }
+        let words: Vec<_> = text.get(start..end).unwrap_or_default().split_whitespace().collect();
+        let signature = format!("{:.200}", words.join(" "));
         let items = found.iter().skip(1).flatten().flat_map(|list| list.as_str().split(','));
         all.extend(items.filter_map(exported_name).map(|name| Declared {
             name: name.to_owned(),
-            container: None,
+            container: enclosing.last().map(|it| it.name.clone()),
             kind: Kind::Module,
-            language,
+            language: language.name,
             path: path.to_owned(),
             lines: line..=line,
             column: 1,
             signature: signature.clone(),
         }));
     }
-    all
+    Ok(all)
+}
+
+/// Replaces comments and strings with spaces, which keeps all offsets and line numbers.
+fn blanked(text: &str, prose: &[Range<usize>]) -> String {
+    let mut bytes = text.as_bytes().to_vec();
+    for range in prose {
+        bytes[range.clone()]
+            .iter_mut()
+            .filter(|byte| **byte != b'\n')
+            .for_each(|byte| *byte = b' ');
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 /// Checks whether other repositories are meant to use an export. Python exports every import, but
@@ -53,8 +72,7 @@ pub(super) fn exports(path: &str, text: &str) -> Vec<Declared> {
 pub(super) fn is_public(export: &Declared) -> bool {
     let source = export.signature.split([' ', '.']).nth(1).unwrap_or_default();
     let is_own = source.is_empty() || export.path.split('/').any(|folder| folder == source);
-    export.name != WILDCARD
-        && (export.language != "Python" || is_own && export.path.ends_with("__init__.py"))
+    export.language != "Python" || is_own && export.path.ends_with("__init__.py")
 }
 
 /// Returns the last name of an item such as `a::{b as c`.
@@ -75,11 +93,17 @@ mod tests {
                 "from os import x\r\nfrom .a import (b,  # (y)\r\n  c as d)\r\nfrom p.e import f\r\n",
                 "b d f",
             ),
+            ("p/__init__.py", "'''\nfrom p import a\n'''\ndef f():\n    from .b import c\n", ""),
+            (
+                "lib.rs",
+                "/*\npub use a::b;\n*/\npub mod prelude {\n    pub use a::c;\n}\n",
+                "prelude prelude.c",
+            ),
             ("p/a.py", "from .b import c\n", ""),
             (
                 "lib.rs",
                 "pub mod a;\nmod x;\npub use x::{b::{self, C}, d as E, f::*};\npub(crate) use y;\n",
-                "a b C E",
+                "a b C E *",
             ),
             (
                 "index.ts",
@@ -87,8 +111,12 @@ mod tests {
                 "a B c",
             ),
         ] {
-            let names: Vec<_> =
-                exports(path, text).into_iter().filter(is_public).map(|it| it.name).collect();
+            let names: Vec<_> = exports(path, text)
+                .unwrap()
+                .into_iter()
+                .filter(is_public)
+                .map(|it| it.full_name())
+                .collect();
             assert_eq!(names.join(" "), expected);
         }
     }

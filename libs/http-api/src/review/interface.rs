@@ -19,8 +19,9 @@ pub(super) fn changes(files: &[ChangedFile]) -> Vec<(&Declared, InterfaceChange)
     for it in new.filter(|it| !before.contains(&identity(it))) {
         added.entry(it.full_name()).or_default().push(it);
     }
+    let exports = files.iter().flat_map(|it| &it.new_exports);
     let exported: HashSet<_> =
-        files.iter().flat_map(|it| &it.new_exports).map(|it| (&it.path, &it.name)).collect();
+        exports.filter(|it| !it.signature.starts_with("pub mod ")).map(import_path).collect();
     let (mut found, mut gone) = (Vec::new(), HashSet::new());
     for old in old.filter(|it| !it.is_private() && !after.contains(&identity(it))) {
         let namesakes = added.get(&old.full_name()).into_iter().flatten().copied();
@@ -42,36 +43,64 @@ pub(super) fn changes(files: &[ChangedFile]) -> Vec<(&Declared, InterfaceChange)
             continue;
         }
         // A definition that its old file still exports has not moved for its callers.
-        if change == "changed"
-            || old.container.is_some()
-            || !exported.contains(&(&old.path, &old.name))
-        {
+        if change == "changed" || !exported.contains(&import_path(old)) {
             found.push((old, describe(change, old, new)));
         }
     }
-    let mut listed: HashSet<_> =
-        found.iter().filter(|it| it.1.change == "removed").map(|it| it.1.name.clone()).collect();
-    let exports =
-        files.iter().flat_map(removed_exports).filter(|it| listed.insert(it.name.clone()));
+    let exports = files
+        .iter()
+        .filter(|it| !has_new_wildcard(it))
+        .flat_map(removed_exports)
+        .filter(|it| it.name != WILDCARD);
     found.extend(exports.map(|old| (old, describe("removed", old, None))));
     found
         .sort_by_key(|(old, it)| (old.is_internal(), it.change != "removed", it.change == "moved"));
     found
 }
 
+/// Checks whether a change of wildcard exports hides which names a file still exports.
+pub(super) fn has_unknown_exports(file: &ChangedFile) -> bool {
+    let has_new = has_new_wildcard(file);
+    removed_exports(file).any(|it| has_new || it.name == WILDCARD)
+}
+
+fn has_new_wildcard(file: &ChangedFile) -> bool {
+    let old: HashSet<_> = file.old_exports.iter().map(Declared::comparable).collect();
+    file.new_exports.iter().any(|it| it.name == WILDCARD && !old.contains(&it.comparable()))
+}
+
+/// Identifies a name as its importers see it. A wildcard is identified by its statement.
+fn import_path(it: &Declared) -> (&str, String) {
+    (module(it), if it.name == WILDCARD { it.comparable() } else { it.full_name() })
+}
+
 fn removed_exports(file: &ChangedFile) -> impl Iterator<Item = &Declared> {
-    let num_wildcards = |all: &[Declared]| all.iter().filter(|it| it.name == WILDCARD).count();
-    let has_new_wildcard = num_wildcards(&file.new_exports) > num_wildcards(&file.old_exports);
     // A definition can replace a re-export. In JavaScript, it needs its own `export` to do so.
     let defined = file.new.iter().filter(|it| {
         it.container.is_none()
             && (it.language == "Python"
                 || ["pub ", "export "].iter().any(|start| it.signature.starts_with(start)))
     });
-    let names: HashSet<_> = file.new_exports.iter().chain(defined).map(|it| &it.name).collect();
-    file.old_exports
-        .iter()
-        .filter(move |it| !has_new_wildcard && is_public(it) && !names.contains(&it.name))
+    let names: HashSet<_> = file.new_exports.iter().chain(defined).map(import_path).collect();
+    file.old_exports.iter().filter(move |it| is_public(it) && !names.contains(&import_path(it)))
+}
+
+/// Checks whether a change adds anything to the report, once its callers are known.
+pub(super) fn is_worth_listing(
+    old: &Declared,
+    change: &InterfaceChange,
+    listed: &[InterfaceChange],
+) -> bool {
+    // A re-export is usually removed together with its definition.
+    let covers = |it: &InterfaceChange| {
+        (&it.name, &it.change) == (&change.name, &change.change)
+            && change
+                .callers
+                .iter()
+                .all(|a| it.callers.iter().any(|b| (&a.repo, &a.path) == (&b.repo, &b.path)))
+    };
+    let is_repeated = old.kind == ax_syntax::Kind::Module && listed.iter().any(covers);
+    !is_repeated && (!change.callers.is_empty() || !old.is_internal())
 }
 
 fn describe(change: &str, old: &Declared, new: Option<&Declared>) -> InterfaceChange {
@@ -95,6 +124,13 @@ fn module(it: &Declared) -> &str {
             it.path.rsplit_once('/').map_or("", |(folder, _)| folder)
         }
         "C" | "C++" | "C#" | "Swift" => "",
+        "Python" | "Rust" | "JavaScript" | "TypeScript" | "TSX" if !it.path.ends_with(".pyi") => {
+            let stem = it.path.rsplit_once('.').map_or(&*it.path, |(stem, _)| stem);
+            ["/__init__", "/mod", "/index"]
+                .iter()
+                .find_map(|end| stem.strip_suffix(end))
+                .unwrap_or(stem)
+        }
         _ => &it.path,
     }
 }

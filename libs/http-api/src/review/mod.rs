@@ -76,11 +76,17 @@ async fn report(
     body.secrets = review.files.iter().flat_map(secrets::added).collect();
     body.monitors = review.step("monitors", Box::pin(review.monitors(&diff))).await;
     body.reviewers = review.step("code owners", Box::pin(review.owners())).await;
+    for file in review.files.iter().filter(|it| interface::has_unknown_exports(it)) {
+        review.gap(format!(
+            "{} changes a wildcard export, whose names were not checked",
+            file.path()
+        ));
+    }
     let mut changes = interface::changes(&review.files);
     review.truncate(&mut changes, MAX_DEFINITIONS, "changed definitions were checked for callers");
     for (old, mut change) in changes {
         change.callers = review.step("callers", Box::pin(review.callers(old))).await;
-        if !change.callers.is_empty() || !old.is_internal() {
+        if interface::is_worth_listing(old, &change, &body.interface_changes) {
             body.interface_changes.push(change);
         }
     }
