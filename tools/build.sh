@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 # that has passed when N × 5 % of the steps are done. The last entry leaves time for the last step, which is a long one.
 time_at_step=(0 2 4 6 9 12 13 15 17 20 22 24 28 31 34 40 50 62 72 80 92)
 # The CPU time of a first build on a typical machine. It gives the estimate until the real speed is known.
-typical_cpu_seconds=1350
+typical_cpu_seconds=1700
 
 # Sets `progress` to the finished share of the build time, from 0 to 1000.
 update_progress() { # DONE TOTAL
