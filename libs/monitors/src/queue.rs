@@ -22,8 +22,11 @@ const CLAIM_MS: i64 = 15_000;
 const MAX_DELAY_MS: i64 = 900_000;
 /// The attempts for a target last about a day.
 const MAX_ATTEMPTS: u32 = 105;
-/// How long to wait for a missing monitor or permission, which a coordinator may be restoring.
+/// How long to wait for a missing permission, which a coordinator may be restoring.
 const GRACE_MS: i64 = 600_000;
+/// How long to wait for a missing monitor. A removal leaves a tombstone, so a missing monitor was
+/// lost. Its events can be restored before it is, and can be as old as the outage.
+const LOST_MONITOR_MS: i64 = 86_400_000;
 /// The minimum time between scans of the queue, for each event in it. Scans therefore take a constant
 /// share of a core, however long the queue is.
 const PAUSE_PER_EVENT: Duration = Duration::from_micros(50);
@@ -131,9 +134,7 @@ async fn deliver(
     };
     event.withheld = notice.is_none();
     let Some(notice) = notice else {
-        let age_ms = now_ms() - event.at_ms;
-        let may_change = age_ms < GRACE_MS && monitor.is_none_or(|monitor| !monitor.removed);
-        return Ok(may_change.then_some(age_ms.max(1_000)));
+        return Ok(delay_while_withheld(monitor.as_ref(), now_ms() - event.at_ms));
     };
     let sends = notice
         .monitor
@@ -143,6 +144,14 @@ async fn deliver(
     event.deliveries = join_all(sends).await;
     let attempts = event.deliveries.iter().filter(|it| !it.delivered).map(|it| it.attempts).min();
     Ok(attempts.filter(|num| *num < MAX_ATTEMPTS).map(|num| MAX_DELAY_MS.min(500 << num.min(20))))
+}
+
+/// Returns the delay until a withheld event is checked again, or `None` to give it up.
+fn delay_while_withheld(monitor: Option<&Monitor>, age_ms: i64) -> Option<i64> {
+    match monitor {
+        None => (age_ms < LOST_MONITOR_MS).then_some(age_ms.clamp(1_000, CLAIM_MS)),
+        Some(monitor) => (age_ms < GRACE_MS && !monitor.removed).then_some(age_ms.max(1_000)),
+    }
 }
 
 async fn send(
@@ -174,5 +183,19 @@ async fn send(
         at_ms: now_ms(),
         delivered: sent.is_ok(),
         failure: sent.err().map_or(known.failure, |failure| format!("{failure:.200}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn old_event_that_is_restored_before_its_monitor_is_retried_soon() {
+        assert_eq!(delay_while_withheld(None, 96_000), Some(CLAIM_MS));
+        assert_eq!(delay_while_withheld(None, 2 * GRACE_MS), Some(CLAIM_MS));
+        assert_eq!(delay_while_withheld(None, LOST_MONITOR_MS), None);
+        let removed = Monitor { removed: true, ..Monitor::default() };
+        assert_eq!(delay_while_withheld(Some(&removed), 0), None);
     }
 }
