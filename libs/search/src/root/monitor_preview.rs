@@ -74,7 +74,7 @@ impl Root {
         if !self.has_history() {
             return Err(disabled());
         }
-        let all = self.all_repositories().await?;
+        let all = self.candidate_repositories(&query.to_string()).await?;
         let (mut repos, mut missing) = (all.repositories, all.missing);
         repos.retain(|repo| has_commits(repo) && query.expr.may_match_repository(&repo.name));
         repos.sort_by_key(|repo| Reverse(repo.committed_at_ms));

@@ -41,7 +41,7 @@ impl Root {
             if !self.has_history() {
                 return Err(disabled());
             }
-            let all = self.all_repositories().await?;
+            let all = self.candidate_repositories(&search.query.to_string()).await?;
             let repos = selected_repositories(all.repositories, &search.query)?;
             let mut counts = Vec::new();
             for repo in &repos {
