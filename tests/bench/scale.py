@@ -7,7 +7,8 @@
 
 The corpus consists of Debian source packages, split into git repositories. It is cached for later runs.
 The part `standalone` grows one server to a tenth, a third and the full size, and measures it at each size.
-The part `fan-out` imports the corpus into a new cluster for each number of shards, and measures CPU time per query.
+The part `fan-out` grows one cluster in the same way, and measures CPU time per query. It imports with the smallest
+number of shards, and builds the larger numbers with `ax generation start --from-segments`.
 
 Exit status: 0 success, 1 results differ from ripgrep's, 2 error.
 """
@@ -23,15 +24,15 @@ from scaling import debian, stages
 from scaling.console import BenchmarkError, say
 from scaling.corpus import Corpus, DebianCorpus, LocalCorpus
 from scaling.deployment import Deployment
-from scaling.fan_out import Cluster
+from scaling.fan_out import Cluster, Grid
 from scaling.processes import exit_on_signals, run
 from scaling.report import Report
 from scaling.standalone import Effort, Standalone
 from scaling.workspace import default_cache, require_space, temporary_directory
 
 DEFAULT_GIGABYTES = 10
-# Estimates of the peak disk usage, per byte of text. A cluster has a store, Kafka's log and several caches.
-DISK_PER_BYTE = {"corpus": 0.35, "standalone": 3.0, "fan-out": 4.5}
+# Estimates of the peak disk usage, per byte of text. A cluster has a store, Kafka's log, and caches of two generations.
+DISK_PER_BYTE = {"corpus": 0.35, "standalone": 3.0, "fan-out": 5.0}
 DISK_PER_REPOSITORY = 50_000
 
 
@@ -67,7 +68,7 @@ def parse_options() -> argparse.Namespace:
     add = parser.add_argument_group("measurements").add_argument
     add("--sizes", nargs="+", choices=stages.SIZES, default=list(stages.SIZES), help="sizes to measure (default: all)")
     add("--shards", metavar="N", type=positive_integer, nargs="+", default=[4, 16, 64],
-        help="numbers of shards for fan-out (default: 4 16 64)")
+        help="numbers of shards for fan-out, which must be multiples of the smallest (default: 4 16 64)")
     add("--nodes", metavar="N", type=positive_integer, nargs="+", default=[1, 2, 4],
         help="numbers of query nodes for fan-out (default: 1 2 4)")
     add("--no-symbols", action="store_true", help="do not extract symbols for fan-out, which shortens its imports")
@@ -88,6 +89,8 @@ def parse_options() -> argparse.Namespace:
         parser.error(f"--gigabytes must be a positive number, not {options.gigabytes}")
     if options.repositories < 10:
         parser.error("--repositories must be at least 10")
+    if any(count % min(options.shards) for count in options.shards):
+        parser.error(f"each number in --shards must be a multiple of the smallest, {min(options.shards)}")
     for program in ("git", "rg", "setpriv"):
         if not shutil.which(program):
             parser.error(f"{program} is not installed; run `tests/servers/install.sh tools`")
@@ -125,13 +128,13 @@ def measure(options: argparse.Namespace, plan: list[stages.Stage], scratch: Path
             for stage in plan:
                 server.measure(stage)
     if "fan-out" in options.parts:
-        for num_shards in sorted(set(options.shards)):
-            with Deployment(options.binary, scratch / "cluster") as deployment:
-                if options.no_symbols:
-                    deployment.settings["AX_INDEXER__SYMBOLS"] = "false"
-                cluster = Cluster(deployment, num_shards)
-                for stage in plan:
-                    cluster.measure(stage, sorted(set(options.nodes)), options.rounds, report.fan_out)
+        grid = Grid(sorted(set(options.shards)), sorted(set(options.nodes)), options.rounds)
+        with Deployment(options.binary, scratch / "cluster") as deployment:
+            if options.no_symbols:
+                deployment.settings["AX_INDEXER__SYMBOLS"] = "false"
+            cluster = Cluster(deployment, grid.shard_counts[0])
+            for stage in plan:
+                cluster.measure(stage, grid, report.fan_out)
     report.complete = True
 
 

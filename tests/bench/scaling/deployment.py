@@ -11,7 +11,7 @@ from builds import IDLE_SECONDS, cpu_seconds
 
 from .api import Api
 from .console import BenchmarkError, Progress, say
-from .processes import Command, Daemon
+from .processes import Command, Daemon, run
 from .workspace import require_space
 
 WAIT_SECONDS = 1800
@@ -50,6 +50,11 @@ class Deployment:
         daemon = Daemon(command, self.directory / f"{name}.log", {**self.settings, **(settings or {})})
         self.daemons.append(daemon)
         return daemon
+
+    def run_client(self, api: Api, *arguments: str) -> str:
+        """Runs an `ax` command against a server, and returns its standard output."""
+        settings = {"AX_SERVER": f"http://127.0.0.1:{api.port}", "AX_TOKEN": api.token, "no_proxy": "*"}
+        return run([self.binary, *arguments], settings=settings)
 
     def check_health(self) -> None:
         for daemon in self.daemons:

@@ -1,4 +1,4 @@
-"""Measures the CPU time of a query in a cluster, for one number of shards and several numbers of query nodes."""
+"""Measures the CPU time of a query in a cluster, for several numbers of shards and of query nodes."""
 
 import shutil
 import socket
@@ -10,6 +10,7 @@ from . import searches
 from .api import Api
 from .console import BenchmarkError, say
 from .deployment import Deployment, total_cpu_seconds
+from .generations import resharded, wait_for_merges
 from .importing import has_all_files, import_stage
 from .processes import Daemon, free_port
 from .report import FanOutRow, Figures
@@ -20,6 +21,15 @@ SERVERS = Path(__file__).resolve().parents[2] / "servers"
 MIN_SECONDS = 2
 # An idle cluster with 64 shards uses up to a fifth of a core, and a merge uses a whole core.
 IDLE_CORES = 0.5
+
+
+@dataclass(frozen=True)
+class Grid:
+    """The configurations to measure, in ascending order. Each number of shards is a multiple of the first."""
+
+    shard_counts: list[int]
+    node_counts: list[int]
+    rounds: int
 
 
 @dataclass(frozen=True)
@@ -102,27 +112,39 @@ class Cluster:
         is_agreed = all(placement == placements[0] for placement in placements)
         return is_agreed and all(has_all_files(node.api, stage) for node in self.nodes)
 
-    def measure(self, stage: Stage, node_counts: list[int], rounds: int, rows: list[FanOutRow]) -> None:
-        self.resize(1)
-        import_stage(self.deployment, self.nodes[0].api, stage)
+    def measure(self, stage: Stage, grid: Grid, rows: list[FanOutRow]) -> None:
+        """Imports the stage once. Each larger number of shards is a temporary generation, which is cheaper to build."""
+        api = self.nodes[0].api
+        import_stage(self.deployment, api, stage)
         # Every size uses the queries of the first, so that the sizes can be compared.
-        queries = self.queries = self.queries or searches.queries_with_results(self.nodes[0].api)
-        if not queries:
+        self.queries = self.queries or searches.queries_with_results(api)
+        if not self.queries:
             raise BenchmarkError(f"none of the benchmark's queries has results at the size `{stage.size}`")
-        for num_nodes in node_counts:
-            say(f"{stage.size}: measuring CPU time per query; shards: {self.num_shards}, query nodes: {num_nodes}")
+        self.measure_served(stage, self.num_shards, grid, rows)
+        for num_shards in grid.shard_counts[1:]:
+            say(f"{stage.size}: building a generation with {num_shards} shards")
+            with resharded(self.deployment, api, num_shards):
+                self.measure_served(stage, num_shards, grid, rows)
+
+    def measure_served(self, stage: Stage, num_shards: int, grid: Grid, rows: list[FanOutRow]) -> None:
+        """Starts and ends with one query node."""
+        num_segments = wait_for_merges(self.deployment, self.nodes[0].api, num_shards)
+        for num_nodes in grid.node_counts:
+            say(f"{stage.size}: measuring CPU time per query; shards: {num_shards}, query nodes: {num_nodes}")
             self.resize(num_nodes)
             daemons = [node.daemon for node in self.nodes]
             self.deployment.wait_until("the shards have moved", lambda: self.is_balanced(stage), 0.5)
             self.deployment.wait_until("the shards are loaded", lambda: all(map(is_fully_loaded, self.nodes)), 0.5)
             self.deployment.settle([*self.writers, *daemons], IDLE_CORES)
-            figures: Figures = {"nodes with shards": len(set(self.serving_nodes(self.nodes[0].api).values()))}
+            num_serving = len(set(self.serving_nodes(self.nodes[0].api).values()))
+            figures: Figures = {"segments": num_segments, "nodes with shards": num_serving}
             idle_cores = self.deployment.cores_used(daemons, MIN_SECONDS)
             figures["idle, % of a core"] = 100 * idle_cores
             for measure in ("first-page", "counting"):
-                figures |= self.measure_queries(queries, measure, rounds, idle_cores)
+                figures |= self.measure_queries(self.queries, measure, grid.rounds, idle_cores)
             say(", ".join(f"{name}: {value:.1f}" for name, value in figures.items() if "CPU" in name))
-            rows.append(FanOutRow(stage.size, self.num_shards, num_nodes, figures))
+            rows.append(FanOutRow(stage.size, num_shards, num_nodes, figures))
+        self.resize(1)
 
     def measure_queries(self, queries: list[str], measure: str, rounds: int, idle_cores: float) -> Figures:
         """Sends one query at a time to the nodes in turn, and adds up the CPU time that they use beyond idling."""

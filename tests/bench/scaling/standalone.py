@@ -12,7 +12,7 @@ from .api import Api
 from .console import say
 from .deployment import Deployment
 from .importing import has_all_files, import_stage, sample_peaks
-from .processes import free_port, run
+from .processes import free_port
 from .report import Figures, Report
 from .stages import READABLE, Stage
 
@@ -115,11 +115,10 @@ class Standalone:
         return {"results equal ripgrep's": not differences}
 
     def measure_status(self, _: Stage) -> Figures:
-        settings = {"AX_SERVER": f"http://127.0.0.1:{self.admin.port}", "AX_TOKEN": self.admin.token, "no_proxy": "*"}
         seconds = []
         for _round in range(3):
             started = time.perf_counter()
-            output = run([self.deployment.binary, "status"], settings=settings)
+            output = self.deployment.run_client(self.admin, "status")
             seconds.append(time.perf_counter() - started)
         return {
             # The server caches its measurement of the storage, so only the first call waits for it.
