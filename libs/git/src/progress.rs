@@ -52,6 +52,8 @@ pub struct Progress {
     is_import: AtomicBool,
     files_done: AtomicU64,
     files_total: AtomicU64,
+    /// Whether `files_total` is still growing. An estimate from it would then be far too short.
+    is_counting: AtomicBool,
     bytes_done: AtomicU64,
     state: Mutex<State>,
     /// Description of any content that is missing even though the steps succeed.
@@ -86,6 +88,7 @@ impl Progress {
             is_import: AtomicBool::new(false),
             files_done: AtomicU64::new(0),
             files_total: AtomicU64::new(0),
+            is_counting: AtomicBool::new(false),
             bytes_done: AtomicU64::new(0),
             state: Mutex::new(State {
                 phase: Phase::Diffing,
@@ -123,6 +126,15 @@ impl Progress {
     /// Adds newly discovered files to the total.
     pub fn found(&self, num_files: u64) {
         self.files_total.fetch_add(num_files, Ordering::Relaxed);
+    }
+
+    /// Runs `count`, which completes the total with [`Self::found`]. The remaining time is unknown
+    /// until it returns.
+    pub fn while_counting<T>(&self, count: impl FnOnce() -> T) -> T {
+        self.is_counting.store(true, Ordering::Relaxed);
+        let result = count();
+        self.is_counting.store(false, Ordering::Relaxed);
+        result
     }
 
     /// Sets the number of files to emit.
@@ -196,7 +208,8 @@ impl Progress {
         let State { phase, since, failure, version } = self.state.lock().clone();
         let (files_done, bytes_done) = self.done();
         let files_total = self.files_total.load(Ordering::Relaxed);
-        let left = remaining(since.elapsed(), files_done, files_total);
+        let left = remaining(since.elapsed(), files_done, files_total)
+            .filter(|_| !self.is_counting.load(Ordering::Relaxed));
         let notes = self.notes.lock().clone();
         let now = IngestProgress {
             name: self.name.to_string(),
@@ -262,6 +275,20 @@ mod tests {
         let now = progress.publish();
         assert_eq!((now.files_done, now.remaining_ms), (0, -1), "nothing tells how long it takes");
         assert!(progress.is_import());
+    }
+
+    #[test]
+    fn remaining_time_is_unknown_while_the_total_is_growing() {
+        let progress = Progress::new(RepoName::new("r").unwrap(), 7);
+        progress.expect(10);
+        progress.enter(Phase::Emitting, "");
+        progress.add(4, 400);
+        let counting = progress.while_counting(|| {
+            progress.found(90);
+            progress.publish()
+        });
+        assert_eq!((counting.files_total, counting.remaining_ms), (100, -1));
+        assert!(progress.publish().remaining_ms >= 0);
     }
 
     #[test]

@@ -80,7 +80,8 @@ pub(super) fn feed(
         })
     };
     let fed = thread::scope(|scope| {
-        let counter = num_paths.is_partial.then(|| scope.spawn(count_rest));
+        let counter =
+            num_paths.is_partial.then(|| scope.spawn(|| progress.while_counting(count_rest)));
         let mut feeder = Feeder { job, paths, counter, num_fed: 0 };
         let fed = feeder.feed_all(num_paths);
         has_failed.store(fed.is_err(), Ordering::Relaxed);
