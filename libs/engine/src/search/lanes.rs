@@ -23,9 +23,12 @@ use std::{
 pub(super) const QUICK: Duration = Duration::from_millis(100);
 /// How long a search may hold the long lane while another is waiting.
 const SLICE: Duration = Duration::from_millis(100);
-/// Maximum number of searches waiting for the long lane. Any further search returns partial
-/// results.
-const MAX_WAITING: usize = 32;
+/// Number of requests that can wait for the long lane with a search of every shard.
+const WAITING_REQUESTS: usize = 4;
+/// Bounds on the number of waiting searches, each of which occupies a thread. Any further search
+/// returns partial results.
+const MIN_WAITING: usize = 32;
+const MAX_WAITING: usize = 256;
 /// How often a waiting search checks whether it has to stop.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -58,9 +61,11 @@ impl LongLane {
     }
 
     /// Waits for a turn. Returns `None` if the search has to stop first, or if the queue is full.
-    pub(super) fn enter(&self, stop: &Stop) -> Option<Turn<'_>> {
+    /// The queue grows with `num_shards`, because one request would otherwise fill it by itself.
+    pub(super) fn enter(&self, stop: &Stop, num_shards: usize) -> Option<Turn<'_>> {
+        let room = num_shards.saturating_mul(WAITING_REQUESTS).clamp(MIN_WAITING, MAX_WAITING);
         let mut queue = self.queue();
-        if queue.tickets.len() > MAX_WAITING {
+        if queue.tickets.len() > room {
             return None;
         }
         let ticket = queue.next;
@@ -125,13 +130,13 @@ mod tests {
     #[test]
     fn turns_come_in_the_order_of_asking() {
         let lane = LongLane::default();
-        let first = lane.enter(&Stop::never()).unwrap();
+        let first = lane.enter(&Stop::never(), 1).unwrap();
         let (told, order) = mpsc::channel();
         std::thread::scope(|scope| {
             for name in 0..3 {
                 let (lane, told) = (&lane, told.clone());
                 scope.spawn(move || {
-                    let _turn = lane.enter(&Stop::never()).unwrap();
+                    let _turn = lane.enter(&Stop::never(), 1).unwrap();
                     told.send(name).unwrap();
                 });
                 while lane.queue().tickets.len() < 2 + name {
@@ -148,7 +153,7 @@ mod tests {
     #[test]
     fn a_turn_lasts_until_another_waits() {
         let lane = LongLane::default();
-        let mut turn = lane.enter(&Stop::never()).unwrap();
+        let mut turn = lane.enter(&Stop::never(), 1).unwrap();
         turn.until = Instant::now();
         assert!(!turn.is_over(), "nobody waits");
         lane.queue().tickets.push_back(99);
@@ -158,16 +163,33 @@ mod tests {
     }
 
     #[test]
+    fn one_request_can_wait_with_a_search_of_each_of_many_shards() {
+        let (lane, num_shards) = (LongLane::default(), 64);
+        let first = lane.enter(&Stop::never(), num_shards).unwrap();
+        std::thread::scope(|scope| {
+            let search = || lane.enter(&Stop::never(), num_shards).is_some();
+            let others: Vec<_> = (1..num_shards).map(|_| scope.spawn(search)).collect();
+            while lane.queue().tickets.len() < num_shards
+                && !others.iter().any(|other| other.is_finished())
+            {
+                std::thread::yield_now();
+            }
+            drop(first);
+            assert!(others.into_iter().all(|other| other.join().unwrap()));
+        });
+    }
+
+    #[test]
     fn a_cancelled_search_leaves_the_queue() {
         let lane = LongLane::default();
-        let turn = lane.enter(&Stop::never()).unwrap();
+        let turn = lane.enter(&Stop::never(), 1).unwrap();
         let cancelled = Stop { cancel: Some(Arc::new(AtomicBool::new(true))), ..Stop::never() };
-        assert!(lane.enter(&cancelled).is_none());
+        assert!(lane.enter(&cancelled, 1).is_none());
         assert_eq!(lane.queue().tickets.len(), 1);
-        lane.queue().tickets.extend(100..100 + MAX_WAITING as u64);
-        assert!(lane.enter(&Stop::never()).is_none(), "too many wait");
+        lane.queue().tickets.extend(100..100 + MIN_WAITING as u64);
+        assert!(lane.enter(&Stop::never(), 1).is_none(), "too many wait");
         lane.queue().tickets.truncate(1);
         drop(turn);
-        assert!(lane.enter(&Stop::never()).is_some());
+        assert!(lane.enter(&Stop::never(), 1).is_some());
     }
 }

@@ -309,7 +309,7 @@ impl<'a> Search<'a> {
                 self.stop.notify_long_search();
                 self.core.lock().unwrap_or_else(PoisonError::into_inner).take();
             }
-            *turn = LongLane::shared().enter(self.stop);
+            *turn = LongLane::shared().enter(self.stop, self.options.num_shards);
             if turn.is_none() {
                 self.stopped.store(true, Ordering::Relaxed);
                 return Ok(done);

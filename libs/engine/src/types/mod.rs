@@ -130,6 +130,9 @@ pub struct SearchOptions {
     pub signals: bool,
     /// Bypass each segment's symbol lookup cache: do not read from it or write to it.
     pub no_cache: bool,
+    /// Maximum number of shards that this process searches for one request. It sets the length of the
+    /// queue for slow searches.
+    pub num_shards: usize,
 }
 
 /// The property to group file counts by.
@@ -160,6 +163,7 @@ impl Default for SearchOptions {
             explain: false,
             signals: false,
             no_cache: false,
+            num_shards: 1,
         }
     }
 }

@@ -139,7 +139,8 @@ impl Leaf {
             }
             let permit = self.admission.enter(deadline).await?;
             let options = engine_options(&wanted, &query.shape, &ranking);
-            let options = SearchOptions { today, ..options };
+            let options =
+                SearchOptions { today, num_shards: self.shards.len() as usize, ..options };
             let query = owners::attach_rules(query.clone(), request.owners.clone()).await?;
             // The blocking task owns the permit, so the permit is released when the task finishes,
             // whether this future is polled, paused or dropped. Long searches release it early, so

@@ -86,7 +86,8 @@ impl Snapshot {
             }
             let found = candidate.verify(&mut matcher, &num_bytes)?;
             page.outcome.totals.num_candidates += 1;
-            timed_out = stop.is_due() || begun.elapsed() > QUICK && !take_turn(&mut turn, stop);
+            timed_out = stop.is_due()
+                || begun.elapsed() > QUICK && !take_turn(&mut turn, stop, options.num_shards);
             if timed_out || found.is_some_and(|found| !page.add(found, &options)) {
                 break;
             }
@@ -118,12 +119,12 @@ impl Snapshot {
 }
 
 /// Queues behind other long searches when necessary. Returns false if the search has to stop.
-fn take_turn(turn: &mut Option<Turn<'static>>, stop: &Stop) -> bool {
+fn take_turn(turn: &mut Option<Turn<'static>>, stop: &Stop, num_shards: usize) -> bool {
     if turn.as_ref().is_none_or(Turn::is_over) {
         if turn.take().is_none() {
             stop.notify_long_search();
         }
-        *turn = LongLane::shared().enter(stop);
+        *turn = LongLane::shared().enter(stop, num_shards);
     }
     turn.is_some()
 }
