@@ -106,8 +106,14 @@ impl SegmentCache {
             let frames = self.frames.clone();
             let _ = blocking(move || frames.trim()).await; // a panic has already been logged
         }
-        let num_partial = current.iter().filter(|open| open.partial.is_some()).count();
-        metrics::gauge!("ax_query_on_demand_segments").set(num_partial as f64);
+        report_partial(&current);
+    }
+
+    /// Updates the gauges that [`Self::rebalance`] maintains, on a node that has no shard to refresh.
+    pub(crate) fn update_gauges(&self) {
+        let current = self.state.lock().current();
+        report_partial(&current);
+        metrics::gauge!("ax_query_cache_bytes").set(self.num_bytes() as f64);
     }
 
     /// Returns the maximum size of the cache, given the space that is available on the disk now.
@@ -201,6 +207,11 @@ impl State {
     fn wanted_bytes(&self) -> u64 {
         self.current().iter().map(|open| open.entry.num_bytes).sum()
     }
+}
+
+fn report_partial(current: &[Arc<OpenSegment>]) {
+    let num_partial = current.iter().filter(|open| open.partial.is_some()).count();
+    metrics::gauge!("ax_query_on_demand_segments").set(num_partial as f64);
 }
 
 /// Marks the largest whole segments for reading on demand, until the others take at most half of

@@ -146,6 +146,9 @@ impl ShardRefresher {
                 _without_store = None;
                 self.shards.forget_load_fault(shard);
                 open_spans.skip(&hint.borrow().causes);
+                if self.shards.open_views().is_empty() {
+                    self.shards.cache.update_gauges(); // otherwise, another shard's refresh does it
+                }
             }
             _faulty = self.shards.load_fault(shard).map(|fault| CountedShard::faulty(fault.code));
             tokio::select! {
