@@ -158,6 +158,18 @@ impl Peers {
         self.known.load().here.clone()
     }
 
+    /// Checks whether this node should open `shard` only as a last resort, because the shard is placed
+    /// on other nodes and one of them is healthy.
+    pub fn is_last_resort(&self, shard: ShardId) -> bool {
+        let known = self.known.load();
+        if known.here.contains(&shard) {
+            return false;
+        }
+        let (health, now) = (self.health.lock(), Instant::now());
+        let mut replicas = known.placement.shard_replicas(shard).iter();
+        replicas.any(|member| !health.is_suspect(&known.members[*member].id, now))
+    }
+
     /// Records that `peer` is unreachable.
     pub fn note_unreachable(&self, peer: &Peer) {
         self.health.lock().note_unreachable(&peer.id, Instant::now(), self.penalty);
@@ -217,6 +229,20 @@ mod tests {
         peers.note_answered(&before[0]);
         assert_eq!(peers.candidates(ShardId(0)), before);
         assert!(peers.placed_here().is_empty());
+    }
+
+    #[test]
+    fn node_without_the_shard_is_the_last_resort_while_a_replica_is_healthy() {
+        let (peers, shard) = (peers_of("c"), ShardId(0));
+        assert!(!peers.is_last_resort(shard), "without members, it serves every shard");
+        peers.set_members(vec![peer("a"), peer("b")]);
+        peers.note_unreachable(&peer("a"));
+        assert!(peers.is_last_resort(shard));
+        peers.note_unreachable(&peer("b"));
+        assert!(!peers.is_last_resort(shard));
+        peers.note_answered(&peer("a"));
+        peers.set_members(vec![peer("a"), peer("c")]);
+        assert!(!peers.is_last_resort(shard), "it is a replica");
     }
 
     #[test]

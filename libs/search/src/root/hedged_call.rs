@@ -46,26 +46,39 @@ macro_rules! replies {
 
 replies!(FileResponse, ListResponse, NavigateResponse);
 
+/// The nodes that can answer for one shard, in the order in which they are called.
+pub(super) struct Candidates {
+    pub nodes: Vec<Peer>,
+    /// Whether the last node is only a fallback; see [`Peers::is_last_resort`].
+    pub ends_with_fallback: bool,
+}
+
 /// Calls `candidates` in order, and returns the first successful response.
 ///
 /// If a call fails, the next candidate is called immediately. If there is no response after the
 /// `hedge` delay, the next candidate is called in parallel, and the delay doubles. Once a response
 /// wins, the other calls are cancelled. An error caused by the request itself is returned
 /// immediately. A response from an outdated replica is used only if no better one arrives in time.
+///
+/// A hedge to the fallback waits for half of the remaining time. An expensive search is slow on every
+/// node, so an earlier hedge would only repeat its work, and make every root download every shard.
 pub(super) async fn first_answer<T: Reply>(
     peers: &Peers,
-    (candidates, deadline): (Vec<Peer>, Instant),
+    (candidates, deadline): (Candidates, Instant),
     hedge: impl FnOnce() -> Duration,
     call: impl Fn(Peer) -> BoxFuture<'static, Result<T, LeafError>>,
 ) -> Result<T, CodedError> {
-    let mut hedged =
-        HedgedCall { peers, waiting: candidates.into_iter(), running: Vec::new(), call };
+    let Candidates { nodes, ends_with_fallback } = candidates;
+    let mut hedged = HedgedCall { peers, waiting: nodes.into_iter(), running: Vec::new(), call };
     let mut calls = Vec::new();
     let mut next_hedge = if hedged.waiting.len() > 1 { hedge() } else { Duration::ZERO };
     let mut last = CodedError::new(Code::ShardUnavailable, "no node is available");
     let (mut outdated, mut give_up_at) = (None, deadline);
     calls.extend(hedged.next());
     loop {
+        if ends_with_fallback && hedged.waiting.len() == 1 {
+            next_hedge = deadline.saturating_duration_since(Instant::now()) / 2;
+        }
         tokio::select! {
             // Poll responses before timers, so that a ready response never triggers a hedge.
             biased;
@@ -172,6 +185,12 @@ mod tests {
         Peer { id: id.into(), grpc: id.into(), weight: 1, draining: false }
     }
 
+    /// A node called `me` is the fallback.
+    fn candidates<'a>(ids: impl IntoIterator<Item = &'a str>) -> Candidates {
+        let nodes: Vec<_> = ids.into_iter().map(peer).collect();
+        Candidates { ends_with_fallback: nodes.last() == Some(&peer("me")), nodes }
+    }
+
     fn peers() -> Peers {
         Peers::new("me", 1, 1, PlacementRules::default(), Duration::from_secs(60))
     }
@@ -194,13 +213,20 @@ mod tests {
         hedge: Duration,
         nodes: &'static [(&'static str, u64, bool)],
     ) -> (Result<String, CodedError>, Vec<String>) {
+        run_until(never(), hedge, nodes).await
+    }
+
+    async fn run_until(
+        deadline: Instant,
+        hedge: Duration,
+        nodes: &'static [(&'static str, u64, bool)],
+    ) -> (Result<String, CodedError>, Vec<String>) {
         let asked = Arc::new(Mutex::new(Vec::new()));
         let log = asked.clone();
-        let candidates = nodes.iter().map(|node| peer(node.0)).collect();
         let peers = peers();
         let answer = first_answer(
             &peers,
-            (candidates, never()),
+            (candidates(nodes.iter().map(|node| node.0)), deadline),
             || hedge,
             move |peer| {
                 log.lock().unwrap().push(peer.id.clone());
@@ -254,6 +280,23 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn slow_search_is_hedged_to_a_replica_but_not_to_the_fallback() {
+        let nodes = &[("a", NEVER, true), ("b", 200, true), ("me", 1, true)];
+        let (answer, asked) = run_with(Duration::from_millis(1), nodes).await;
+        assert_eq!(answer.unwrap(), "b");
+        assert_eq!(asked, ["a", "b"]);
+    }
+
+    #[tokio::test]
+    async fn fallback_answers_if_the_replicas_fail_or_hang() {
+        let (answer, _) = run(&[("a", 0, false), ("me", 1, true)]).await;
+        assert_eq!(answer.unwrap(), "me");
+        let deadline = Instant::now() + Duration::from_millis(200);
+        let (answer, _) = run_until(deadline, HEDGE, &[("a", NEVER, true), ("me", 1, true)]).await;
+        assert_eq!(answer.unwrap(), "me");
+    }
+
+    #[tokio::test]
     async fn when_all_fail_the_last_reason_is_given() {
         let (answer, asked) = run(&[("a", 0, false), ("b", 0, false)]).await;
         assert_eq!(answer.unwrap_err().code, Code::ShardUnavailable);
@@ -264,7 +307,7 @@ mod tests {
     async fn a_fault_of_the_request_is_not_retried() {
         let answer: Result<String, _> = first_answer(
             &peers(),
-            (vec![peer("a"), peer("b")], never()),
+            (candidates(["a", "b"]), never()),
             || HEDGE,
             |peer| {
                 assert_eq!(peer.id, "a");

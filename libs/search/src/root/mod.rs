@@ -415,7 +415,8 @@ impl Root {
     ) -> Result<T, CodedError> {
         let peers = &*self.inner.peers;
         let hedge = || self.inner.times.lock().delay(self.inner.hedge);
-        let candidates = (peers.candidates(shard), deadline.into());
+        let (nodes, ends_with_fallback) = (peers.candidates(shard), peers.is_last_resort(shard));
+        let candidates = (hedged_call::Candidates { nodes, ends_with_fallback }, deadline.into());
         let answer = hedged_call::first_answer(peers, candidates, hedge, |peer| {
             call(self.leaf_client(&peer), peer)
         });
