@@ -32,7 +32,7 @@ from scaling.workspace import default_cache, require_space, temporary_directory
 
 DEFAULT_GIGABYTES = 10
 # Estimates of the peak disk usage, per byte of text. A cluster has a store, Kafka's log, and caches of two generations.
-DISK_PER_BYTE = {"corpus": 0.35, "standalone": 3.0, "fan-out": 5.0}
+DISK_PER_BYTE = {"corpus": 0.35, "standalone": 3.0, "fan-out": 6.0}
 DISK_PER_REPOSITORY = 50_000
 
 

@@ -67,6 +67,8 @@ class Cluster:
             "AX_COORDINATION__BACKEND": "etcd",
             "AX_COORDINATION__ENDPOINTS": f"http://127.0.0.1:{etcd}",
             "AX_STORE__URL": f"file://{deployment.directory}/store",
+            # By default, the generations that the benchmark drops would stay on the disk for a week.
+            "AX_STORE__RETENTION_SECONDS": "0",
             # With the default of two replicas, each of two nodes would have every shard.
             "AX_QUERY__REPLICAS": "1",
         }
