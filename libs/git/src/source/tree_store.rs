@@ -115,6 +115,8 @@ pub fn init_bare(path: &Path, hash: gix::hash::Kind) -> Result<(), SourceError> 
     let (kind, open) = (gix::create::Kind::Bare, gix::open::Options::isolated());
     gix::ThreadSafeRepository::init_opts(&fresh, kind, options, open)
         .map_err(|error| SourceError::Disk(explain(&error)))?;
+    // The sample hooks take 48 kB, which is more than the trees of a small repository.
+    std::fs::remove_dir_all(fresh.join("hooks")).map_err(disk)?;
     if path.exists() {
         // Without `HEAD`, a partly deleted directory is not mistaken for a repository.
         _ = std::fs::remove_file(path.join("HEAD"));
@@ -244,5 +246,19 @@ fn entry_kind(mode: TreeMode) -> EntryKind {
         TreeMode::File(FileKind::Executable) => EntryKind::BlobExecutable,
         TreeMode::File(FileKind::Symlink) => EntryKind::Link,
         TreeMode::File(FileKind::Submodule) => EntryKind::Commit,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_store_has_no_sample_hooks() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("trees.git");
+        TreeStore::open(&path, gix::hash::Kind::Sha1).unwrap();
+        assert!(path.join("objects").is_dir());
+        assert!(!path.join("hooks").exists());
     }
 }
