@@ -1,6 +1,6 @@
 //! A live copy of all records of one type.
 
-use crate::{Cluster, Record, cluster::decode};
+use crate::{Cluster, Cursor, Record, cluster::decode, journal::Journal};
 use ax_coordination::{Coordination, CoordinationError, Event, Listing};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -18,6 +18,8 @@ const RETRY_AFTER: Duration = Duration::from_millis(300);
 /// task stops when the last clone is dropped.
 pub struct Table<R> {
     rows: watch::Receiver<Option<Rows<R>>>,
+    /// Changed only while `rows` is locked for writing, so that a reader sees both in one state.
+    journal: Arc<Mutex<Journal>>,
     lost_at: Arc<LostAt>,
     stop: Arc<DropGuard>,
 }
@@ -34,7 +36,12 @@ impl Cluster {
 
 impl<R> Clone for Table<R> {
     fn clone(&self) -> Self {
-        Self { rows: self.rows.clone(), lost_at: self.lost_at.clone(), stop: self.stop.clone() }
+        Self {
+            rows: self.rows.clone(),
+            journal: self.journal.clone(),
+            lost_at: self.lost_at.clone(),
+            stop: self.stop.clone(),
+        }
     }
 }
 
@@ -43,21 +50,28 @@ impl<R: Record> Table<R> {
     fn follow(store: Arc<dyn Coordination>, prefix: String) -> Self {
         let (publish, rows) = watch::channel(None);
         let stop = CancellationToken::new();
-        let lost_at = Arc::<LostAt>::default();
-        let (stopped, lost) = (stop.clone(), lost_at.clone());
+        let (journal, lost_at) = (Arc::<Mutex<Journal>>::default(), Arc::<LostAt>::default());
+        let (stopped, written, lost) = (stop.clone(), journal.clone(), lost_at.clone());
         tokio::spawn(async move {
             tokio::select! {
                 () = stopped.cancelled() => {}
-                () = follow(store, &prefix, publish, &lost) => {}
+                () = follow(store, &prefix, publish, &written, &lost) => {}
             }
         });
-        Self { rows, lost_at, stop: Arc::new(stop.drop_guard()) }
+        Self { rows, journal, lost_at, stop: Arc::new(stop.drop_guard()) }
     }
 
     /// Returns the current rows, which are empty until the first listing. Drop them soon: a change
     /// that arrives while they are held has to copy all rows.
     pub fn rows(&self) -> Rows<R> {
         self.rows.borrow().clone().unwrap_or_default()
+    }
+
+    /// Returns the current rows and the keys that have changed since `cursor`, which it advances.
+    /// The keys are `None` if any row may have changed.
+    pub fn changes(&self, cursor: &mut Cursor) -> (Rows<R>, Option<Vec<String>>) {
+        let rows = self.rows.borrow();
+        (rows.clone().unwrap_or_default(), self.journal.lock().advance(cursor))
     }
 
     /// Checks whether the first listing has completed.
@@ -93,10 +107,11 @@ async fn follow<R: Record>(
     store: Arc<dyn Coordination>,
     prefix: &str,
     publish: watch::Sender<Option<Rows<R>>>,
+    journal: &Mutex<Journal>,
     lost_at: &LostAt,
 ) {
     loop {
-        if let Err(error) = follow_once(&*store, prefix, &publish, lost_at).await {
+        if let Err(error) = follow_once(&*store, prefix, &publish, journal, lost_at).await {
             lost_at.lock().get_or_insert_with(Instant::now);
             tracing::debug!(prefix, %error, "restarting the watch");
         }
@@ -108,6 +123,7 @@ async fn follow_once<R: Record>(
     store: &dyn Coordination,
     prefix: &str,
     publish: &watch::Sender<Option<Rows<R>>>,
+    journal: &Mutex<Journal>,
     lost_at: &LostAt,
 ) -> Result<(), CoordinationError> {
     let Listing { entries, revision } = store.list(prefix).await?;
@@ -119,6 +135,7 @@ async fn follow_once<R: Record>(
         let differs = known.as_deref() != Some(&rows);
         if differs {
             *known = Some(Arc::new(rows));
+            journal.lock().record_all();
         }
         differs
     });
@@ -126,12 +143,16 @@ async fn follow_once<R: Record>(
     let mut changes =
         store.watch(prefix, ax_coordination::Revision(revision.0.saturating_add(1))).await?;
     loop {
-        apply(publish, changes.next().await?);
+        apply(publish, journal, changes.next().await?);
     }
 }
 
 /// Applies events to the published rows. Copies the rows only if a reader still holds them.
-fn apply<R: Record>(publish: &watch::Sender<Option<Rows<R>>>, events: Vec<Event>) {
+fn apply<R: Record>(
+    publish: &watch::Sender<Option<Rows<R>>>,
+    journal: &Mutex<Journal>,
+    events: Vec<Event>,
+) {
     let current: Option<Rows<R>> = publish.borrow().clone();
     // The channel and `current` hold two references. Copy before `send_modify`, which blocks
     // readers. If a reader arrives in between, `make_mut` copies instead.
@@ -142,10 +163,15 @@ fn apply<R: Record>(publish: &watch::Sender<Option<Rows<R>>>, events: Vec<Event>
             *known = copy;
         }
         let rows = Arc::make_mut(known.get_or_insert_default());
+        let mut journal = journal.lock();
         for event in events {
             match event {
-                Event::Put(entry) => set_row::<R>(rows, entry.key, &entry.value),
+                Event::Put(entry) => {
+                    journal.record(record_id::<R>(&entry.key));
+                    set_row::<R>(rows, entry.key, &entry.value);
+                }
                 Event::Deleted { key, .. } => {
+                    journal.record(record_id::<R>(&key));
                     rows.remove(record_id::<R>(&key));
                 }
             }
@@ -188,13 +214,13 @@ mod tests {
     fn rows_are_copied_only_while_a_reader_holds_them() {
         let (publish, receiver) = watch::channel(None::<Rows<Registration>>);
         let rows = || receiver.borrow().clone().unwrap();
-        apply(&publish, put("a"));
+        apply(&publish, &Mutex::default(), put("a"));
         let address = rows()["a"].name.as_ptr();
-        apply(&publish, put("b"));
+        apply(&publish, &Mutex::default(), put("b"));
         assert_eq!(rows()["a"].name.as_ptr(), address);
 
         let held = rows();
-        apply(&publish, put("c"));
+        apply(&publish, &Mutex::default(), put("c"));
         assert_eq!((held.len(), rows().len()), (2, 3));
     }
 
@@ -203,10 +229,10 @@ mod tests {
     fn weak_reference_does_not_match_changed_rows() {
         let (publish, receiver) = watch::channel(None::<Rows<Registration>>);
         let weak = || Arc::downgrade(&receiver.borrow().clone().unwrap());
-        apply(&publish, put("a"));
+        apply(&publish, &Mutex::default(), put("a"));
         let before = weak();
         assert!(before.ptr_eq(&weak()));
-        apply(&publish, put("b"));
+        apply(&publish, &Mutex::default(), put("b"));
         assert!(!before.ptr_eq(&weak()));
     }
 }

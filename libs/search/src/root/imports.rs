@@ -1,34 +1,26 @@
 //! Warns that a result may be empty because a searched repository is not fully indexed yet.
 
 use super::{Root, branches::may_search};
-use ax_cluster::{IngestProgress, Registration, Rows};
+use ax_cluster::{Cursor, IngestProgress, Registration};
 use ax_model::{RepoName, Sharding, VersionToken};
 use ax_proto::search::Advice;
 use ax_query::Query;
 use futures::future::join_all;
-use parking_lot::Mutex;
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Weak},
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of repositories to look up in the index, to distinguish a first import from a
 /// routine update.
 const MOST_LOOKED_UP: usize = 16;
 
-/// Caches an [`ImportSummary`] until the registrations or the progress change.
-#[derive(Default)]
-pub(super) struct ImportCache(Mutex<Option<Arc<ImportSummary>>>);
-
-/// The state of all imports, condensed so that a search does not have to visit every repository.
-struct ImportSummary {
-    /// The rows that were summarised. Strong references would make the tables copy their rows.
-    registrations: Weak<BTreeMap<String, Registration>>,
-    progress: Weak<BTreeMap<String, IngestProgress>>,
-    /// Sorted names of the repositories whose last step is not done.
-    unfinished: Vec<String>,
+/// The repositories that may be incomplete. Only changed rows are read, so that a search does not
+/// have to visit every repository, even after a push.
+pub(super) struct PendingImports {
+    registrations: Cursor,
+    progress: Cursor,
+    /// The repositories that are unfinished, or whose last changes no search has seen yet.
+    names: BTreeSet<String>,
     /// The highest positions that any of the other repositories has emitted.
-    emitted: VersionToken,
+    settled: VersionToken,
 }
 
 impl Root {
@@ -36,13 +28,19 @@ impl Root {
     pub async fn about_imports(&self, query: &Query, read: &str) -> Option<Advice> {
         let cluster = self.inner.cluster.as_ref()?;
         let read: VersionToken = read.parse().ok().or_else(|| self.opened(read))?;
-        let (registrations, progress) = (cluster.registrations.rows(), cluster.progress.rows());
-        let summary = self.inner.imports.summary(&registrations, &progress, self.sharding());
+        let (names, progress) = {
+            let mut pending = self.inner.imports.lock();
+            let (registrations, registered) =
+                cluster.registrations.changes(&mut pending.registrations);
+            let (progress, progressed) = cluster.progress.changes(&mut pending.progress);
+            let changed = registered.zip(progressed).map(|(a, b)| [a, b].concat());
+            pending.update((&registrations, &progress), changed, self.sharding(), &read);
+            (pending.names.clone(), progress)
+        };
         let (mut behind, mut unsure) = (Vec::new(), Vec::new());
-        for name in summary.candidates(&registrations, &read) {
+        for name in &names {
             let list = match progress.get(name) {
                 Some(progress) if is_ahead(progress, self.sharding(), &read) => &mut behind,
-                Some(progress) if progress.phase == "done" => continue,
                 _ => &mut unsure,
             };
             // Checked last, because it is the slowest test and few repositories get this far.
@@ -71,66 +69,51 @@ impl Root {
     }
 }
 
-impl ImportCache {
-    fn summary(
-        &self,
-        registrations: &Rows<Registration>,
-        progress: &Rows<IngestProgress>,
-        sharding: Sharding,
-    ) -> Arc<ImportSummary> {
-        let cached = self.0.lock().clone();
-        if let Some(cached) = cached
-            && cached.registrations.ptr_eq(&Arc::downgrade(registrations))
-            && cached.progress.ptr_eq(&Arc::downgrade(progress))
-        {
-            return cached;
-        }
-        let summary = Arc::new(ImportSummary::new(registrations, progress, sharding));
-        *self.0.lock() = Some(summary.clone());
-        summary
-    }
-}
-
-impl ImportSummary {
-    fn new(
-        registrations: &Rows<Registration>,
-        progress: &Rows<IngestProgress>,
-        sharding: Sharding,
-    ) -> Self {
-        let (mut unfinished, mut emitted) = (Vec::new(), VersionToken::new(sharding.generation));
-        for name in active_names(registrations) {
-            let Some(done) = progress.get(name).filter(|it| it.phase == "done") else {
-                unfinished.push(name.clone());
-                continue;
-            };
-            if let Ok(version) = done.version.parse::<VersionToken>() {
-                emitted.merge(&sharding.translate(version));
-            }
-        }
+impl PendingImports {
+    pub(super) fn new(sharding: Sharding) -> Self {
         Self {
-            registrations: Arc::downgrade(registrations),
-            progress: Arc::downgrade(progress),
-            unfinished,
-            emitted,
+            registrations: Cursor::default(),
+            progress: Cursor::default(),
+            names: BTreeSet::new(),
+            settled: VersionToken::new(sharding.generation),
         }
     }
 
-    /// Returns the sorted names of the repositories that may be incomplete at version `read`.
-    fn candidates<'a>(
-        &'a self,
-        registrations: &'a BTreeMap<String, Registration>,
+    /// Leaves in `names` the repositories that may be incomplete at version `read`. `changed` is
+    /// `None` if any repository may have changed.
+    fn update(
+        &mut self,
+        (registrations, progress): (
+            &BTreeMap<String, Registration>,
+            &BTreeMap<String, IngestProgress>,
+        ),
+        changed: Option<Vec<String>>,
+        sharding: Sharding,
         read: &VersionToken,
-    ) -> Vec<&'a String> {
-        if is_beyond(&self.emitted, read) {
-            active_names(registrations).collect()
+    ) {
+        // A search of a lagging replica can read an older version than an earlier search did.
+        if let Some(changed) = changed.filter(|_| !is_beyond(&self.settled, read)) {
+            self.names.extend(changed);
         } else {
-            self.unfinished.iter().collect()
+            self.names = registrations.keys().cloned().collect();
+            self.settled = VersionToken::new(sharding.generation);
         }
+        self.names.retain(|name| {
+            if registrations.get(name).is_none_or(|it| it.removed) {
+                return false;
+            }
+            let Some(done) = progress.get(name).filter(|it| it.phase == "done") else {
+                return true;
+            };
+            let Ok(emitted) = done.version.parse() else { return false };
+            let emitted = sharding.translate(emitted);
+            let is_unread = is_beyond(&emitted, read);
+            if !is_unread {
+                self.settled.merge(&emitted);
+            }
+            is_unread
+        });
     }
-}
-
-fn active_names(registrations: &BTreeMap<String, Registration>) -> impl Iterator<Item = &String> {
-    registrations.iter().filter(|(_, it)| !it.removed).map(|(name, _)| name)
 }
 
 /// Checks whether `emitted` has a position that version `read` does not include.
@@ -152,42 +135,60 @@ mod tests {
 
     const SHARDING: Sharding = Sharding { generation: Generation::FIRST, shards: 2, partitions: 2 };
 
-    fn tables() -> (Rows<Registration>, Rows<IngestProgress>) {
-        let (mut registrations, mut progress) = (BTreeMap::new(), BTreeMap::new());
-        for name in ["done", "failed", "new", "removed"] {
-            let row = Registration { removed: name == "removed", ..Default::default() };
-            registrations.insert(name.to_owned(), row);
+    struct Tables {
+        registrations: BTreeMap<String, Registration>,
+        progress: BTreeMap<String, IngestProgress>,
+        pending: PendingImports,
+    }
+
+    impl Tables {
+        fn new() -> Self {
+            let row =
+                |name: &str| Registration { removed: name == "removed", ..Default::default() };
+            let names = ["done", "failed", "new", "removed"];
+            let mut tables = Self {
+                registrations: names.map(|name| (name.to_owned(), row(name))).into(),
+                progress: BTreeMap::new(),
+                pending: PendingImports::new(SHARDING),
+            };
+            tables.report("done", "done", "g1.0:5,1:7");
+            tables.report("failed", "failed", "g1.0:5,1:7");
+            assert_eq!(tables.pending_at("g1.0:5,1:7", None), ["failed", "new"]);
+            tables
         }
-        for phase in ["done", "failed"] {
-            let version = "g1.0:5,1:7".to_owned();
-            let row = IngestProgress { phase: phase.to_owned(), version, ..Default::default() };
-            progress.insert(phase.to_owned(), row);
+
+        fn report(&mut self, name: &str, phase: &str, version: &str) {
+            let (phase, version) = (phase.to_owned(), version.to_owned());
+            let row = IngestProgress { phase, version, ..Default::default() };
+            self.progress.insert(name.to_owned(), row);
         }
-        (Arc::new(registrations), Arc::new(progress))
+
+        fn pending_at(&mut self, read: &str, changed: Option<&[&str]>) -> Vec<String> {
+            let changed = changed.map(|names| names.iter().map(ToString::to_string).collect());
+            let rows = (&self.registrations, &self.progress);
+            self.pending.update(rows, changed, SHARDING, &read.parse().unwrap());
+            self.pending.names.iter().cloned().collect()
+        }
     }
 
     #[test]
-    fn finished_repositories_are_candidates_only_while_the_index_lags() {
-        let (registrations, progress) = tables();
-        let summary = ImportSummary::new(&registrations, &progress, SHARDING);
-        let candidates = |read: &str| -> Vec<String> {
-            let read: VersionToken = read.parse().unwrap();
-            summary.candidates(&registrations, &read).into_iter().cloned().collect()
-        };
-        assert_eq!(candidates("g1.0:5,1:7"), ["failed", "new"]);
-        assert_eq!(candidates("g1.0:9,1:6"), ["done", "failed", "new"]);
+    fn finished_repository_is_pending_while_the_index_lags() {
+        let mut tables = Tables::new();
+        assert_eq!(tables.pending_at("g1.0:9,1:6", Some(&[])), ["done", "failed", "new"]);
+        assert_eq!(tables.pending_at("g1.0:9,1:7", Some(&[])), ["failed", "new"]);
+
+        tables.report("done", "done", "g1.0:12,1:7");
+        assert_eq!(tables.pending_at("g1.0:9,1:7", Some(&["done"])), ["done", "failed", "new"]);
+        assert_eq!(tables.pending_at("g1.0:12,1:7", Some(&[])), ["failed", "new"]);
     }
 
     #[test]
-    fn summary_is_reused_until_a_table_changes() {
-        let (mut registrations, mut progress) = tables();
-        let cache = ImportCache::default();
-        let first = cache.summary(&registrations, &progress, SHARDING);
-        assert!(Arc::ptr_eq(&first, &cache.summary(&registrations, &progress, SHARDING)));
-        Arc::make_mut(&mut registrations).remove("new");
-        assert_eq!(cache.summary(&registrations, &progress, SHARDING).unfinished, ["failed"]);
-        Arc::make_mut(&mut progress).remove("done");
-        let last = cache.summary(&registrations, &progress, SHARDING);
-        assert_eq!(last.unfinished, ["done", "failed"]);
+    fn settled_repository_is_visited_only_after_it_has_changed() {
+        let mut tables = Tables::new();
+        tables.report("done", "emitting", "");
+        tables.report("new", "done", "g1.0:6,1:7");
+        tables.registrations.remove("failed");
+        assert!(tables.pending_at("g1.0:6,1:7", Some(&["new", "failed"])).is_empty());
+        assert_eq!(tables.pending_at("g1.0:6,1:7", Some(&["done"])), ["done"]);
     }
 }
