@@ -130,6 +130,8 @@ class Cluster:
 
     def measure_served(self, stage: Stage, num_shards: int, grid: Grid, rows: list[FanOutRow]) -> None:
         """Starts and ends with one query node."""
+        # A large merge can run for minutes without changing the number of segments.
+        self.deployment.settle(self.writers, IDLE_CORES)
         num_segments = wait_for_merges(self.deployment, self.nodes[0].api, num_shards)
         for num_nodes in grid.node_counts:
             say(f"{stage.size}: measuring CPU time per query; shards: {num_shards}, query nodes: {num_nodes}")
