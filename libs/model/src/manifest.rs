@@ -280,10 +280,15 @@ impl Manifest {
         SegmentEntry::total_unparsed(&self.segments)
     }
 
-    /// Checks whether this version is an intermediate step of a large import. Such a version is not
-    /// a restore point, because retaining its segments would store the import twice.
+    /// Checks whether this version is retained for point-in-time restores. Retaining a version with
+    /// provisional segments would store their import twice.
+    pub fn is_restore_point(&self) -> bool {
+        !self.segments.iter().any(|entry| entry.is_provisional)
+    }
+
+    /// Checks whether this version has so many provisional bytes that it is collected early.
     pub fn is_import_step(&self) -> bool {
-        /// Smaller imports cost little to retain, so they leave no gap in the restore points.
+        /// A smaller import is not worth shortening the time that slow readers have.
         const MIN_BYTES: u64 = 16 << 20;
         let provisional = self.segments.iter().filter(|entry| entry.is_provisional);
         provisional.fold(0, |sum, entry| entry.num_bytes.saturating_add(sum)) >= MIN_BYTES

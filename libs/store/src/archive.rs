@@ -123,7 +123,7 @@ impl ShardStore {
             let links: Vec<Link> =
                 read.try_collect::<Vec<_>>().await?.into_iter().flatten().collect();
             let mut kept = replaced(&links);
-            kept.retain(|(manifest, _)| !manifest.is_import_step());
+            kept.retain(|(manifest, _)| manifest.is_restore_point());
             kept.extend(links.last().map(|last| &last.manifest).zip(ends_at_ms));
             self.write_archive(&kept).await?;
         }

@@ -111,10 +111,16 @@ async fn a_moment_before_the_damage_comes_back() {
 }
 
 #[tokio::test]
-async fn import_steps_are_not_restore_points() {
+async fn import_steps_of_any_size_are_not_restore_points() {
+    for num_bytes in [1, 16 << 20] {
+        check_import_leaves_a_gap(num_bytes).await;
+    }
+}
+
+async fn check_import_leaves_a_gap(num_bytes: usize) {
     let bucket = Bucket::formed().await;
     let before = bucket.publish(10_000).await;
-    let step = bucket.publish_import_step(20_000).await;
+    let step = bucket.publish_import_step(20_000, num_bytes).await;
     bucket.publish(30_000).await; // still contains the provisional segment
     let after = bucket.publish(40_000).await;
     bucket.publish(50_000).await;

@@ -48,8 +48,8 @@ impl Bucket {
     }
 
     /// Publishes the only kind of version that is not archived.
-    pub async fn publish_import_step(&self, at_ms: i64) -> Manifest {
-        self.publish_text(at_ms, "x".repeat(16 << 20), true).await
+    pub async fn publish_import_step(&self, at_ms: i64, num_bytes: usize) -> Manifest {
+        self.publish_text(at_ms, "x".repeat(num_bytes), true).await
     }
 
     async fn publish_text(&self, at_ms: i64, text: String, is_provisional: bool) -> Manifest {
