@@ -16,6 +16,7 @@ mod error;
 mod filter;
 mod folders;
 pub mod history;
+mod known_registrations;
 #[cfg(feature = "test-support")]
 pub mod memory;
 mod merge_host_facts;

@@ -55,8 +55,9 @@ impl Connections {
                     || (event.is_public == Some(false)
                         && it.heard.is_some_and(|it| it.public == Some(true)))
             };
-            let going = ingest.registered(|it| {
-                it.connection == *name
+            let going = ingest.look_up(host_id.as_deref().as_slice(), |it| {
+                !it.removed
+                    && it.connection == *name
                     && Some(&it.host_id) == host_id.as_ref()
                     && is_sure(it)
                     && goes(it)

@@ -82,6 +82,22 @@ impl IngestHandle {
         matching.map(|registration| registration.name.clone()).collect()
     }
 
+    /// Returns the cached registrations that have one of the [lookup keys](crate::webhook::lookup_keys)
+    /// in `keys`, and match `is_wanted`.
+    pub(crate) fn look_up(
+        &self,
+        keys: &[&str],
+        is_wanted: impl Fn(&Registration) -> bool,
+    ) -> Vec<Registration> {
+        let registrations = self.shared.registrations.lock();
+        registrations.with_keys(keys).into_iter().filter(|it| is_wanted(it)).cloned().collect()
+    }
+
+    /// Counts the cached registrations that are not being removed.
+    pub(crate) fn num_registered(&self) -> usize {
+        self.shared.registrations.lock().values().filter(|it| !it.removed).count()
+    }
+
     /// Subscribes to the latest progress of each repository that this process holds.
     pub fn progress(&self) -> watch::Receiver<BTreeMap<String, IngestProgress>> {
         self.shared.progress.subscribe()

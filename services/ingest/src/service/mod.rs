@@ -18,6 +18,7 @@ pub use handle::IngestHandle;
 
 use crate::{
     Deps, Filter, IngestConfig, IngestError,
+    known_registrations::KnownRegistrations,
     ports::Claim,
     registration_diff::RegistrationDiff,
     scheduler::{Ended, Lane, Lanes, Scheduler},
@@ -93,7 +94,7 @@ pub struct IngestService {
 #[derive(Default)]
 struct Shared {
     connections: std::sync::OnceLock<Arc<dyn connected::CodeHosts>>,
-    registrations: Mutex<BTreeMap<String, Registration>>,
+    registrations: Mutex<KnownRegistrations>,
     progress: watch::Sender<BTreeMap<String, IngestProgress>>,
     /// Paths of the local repositories that wait for their first check since the process started.
     unchecked: Mutex<BTreeMap<String, PathBuf>>,
@@ -281,7 +282,7 @@ impl IngestService {
     /// Updates the schedule and the slots of the repositories whose registrations have changed.
     fn apply(&mut self, RegistrationDiff { changed, gone }: RegistrationDiff) {
         if !gone.is_empty() {
-            self.shared.registrations.lock().retain(|name, _| !gone.contains(name));
+            gone.iter().for_each(|name| self.shared.registrations.lock().remove(name));
             self.drop_unregistered();
         }
         let now = self.begun.elapsed();

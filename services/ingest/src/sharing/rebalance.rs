@@ -69,11 +69,11 @@ async fn run_round(
     if num_processes < 2 {
         return Ok(Moves::new());
     }
-    let mut movable = ingest.registered(|_| true);
-    let share = movable.len() / num_processes;
+    let share = ingest.num_registered() / num_processes;
     if ingest.progress().borrow().len() >= share {
         return Ok(Moves::new());
     }
+    let mut movable = ingest.registered(|_| true);
     movable.retain(|it| records.shown(&it.name).is_some_and(|it| it.phase == Phase::Done.as_str()));
     let holders = Lock::holders(records.cluster(), CLAIMS).await?;
     let taker = records.holder().to_owned();

@@ -12,6 +12,8 @@
 mod payload;
 mod signature;
 
+pub(crate) use payload::lookup_keys;
+
 use crate::{IngestHandle, WebhookSecrets};
 use ax_model::{Code, CodedError};
 use ax_telemetry::propagation;
@@ -102,7 +104,8 @@ async fn receive(
     // Pings and group events have no repository. Rejecting them would make the host disable the
     // webhook.
     let Some(repository) = payload::repository(host, &body)? else { return Ok(Vec::new()) };
-    let mut kicked = webhooks.ingest.matching_names(|registration| repository.is(registration));
+    let pushed = webhooks.ingest.look_up(&repository.lookup_keys(), |it| repository.is(it));
+    let mut kicked: Vec<String> = pushed.into_iter().map(|it| it.name).collect();
     for name in &kicked {
         webhooks.ingest.pacing().note_webhook(name);
         webhooks.ingest.save_host_facts(name, &repository.report).await;

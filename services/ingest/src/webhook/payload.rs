@@ -18,7 +18,26 @@ pub struct Pushed {
     pub report: HostReport,
 }
 
+/// Returns the keys under which webhooks find a registration: its host ID, and the last components
+/// of its name and its source.
+pub(crate) fn lookup_keys(registration: &Registration) -> impl Iterator<Item = String> {
+    let paths = [registration.name.to_ascii_lowercase(), normalise(&registration.source)];
+    let host_id = Some(registration.host_id.clone()).filter(|id| !id.is_empty());
+    paths.map(|path| last_component(&path).to_owned()).into_iter().chain(host_id)
+}
+
+fn last_component(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(_, last)| last)
+}
+
 impl Pushed {
+    /// Returns the keys to look up. Every registration that [`Self::is`] accepts must have one of
+    /// them among its [`lookup_keys`].
+    pub fn lookup_keys(&self) -> Vec<&str> {
+        let paths = self.addresses.iter().chain(&self.full_names);
+        paths.map(|path| last_component(path)).chain([self.report.id.as_str()]).collect()
+    }
+
     /// Checks whether a registration refers to this repository, even if it was renamed on the host.
     pub fn is(&self, registration: &Registration) -> bool {
         let is_known = !self.report.id.is_empty() && registration.host_id == self.report.id;
