@@ -4,9 +4,9 @@ use crate::answer::{Answer, Cursor, Entry, counted, limit_or};
 use ax_model::CodedError;
 use ax_proto::search::Repository;
 use ax_query_node_http::HttpState;
+use ax_query_node_search::root::RepositoryPage;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use std::collections::BTreeMap;
 
 /// Lists repositories, with their indexed branches and commits.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -27,27 +27,20 @@ pub(super) struct Arguments {
 }
 
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
-    let (cursor, indexed) =
-        (Cursor::read(&args.cursor, &state.root)?, state.root.all_repositories().await?);
-    let mut all = BTreeMap::new();
-    if let Some(cluster) = state.cluster.as_ref().filter(|_| indexed.missing.is_empty()) {
-        let registered = cluster.registrations.rows();
-        let names = registered
-            .values()
-            .filter(|it| !it.removed && state.root.may_read(&it.name))
-            .map(|it| it.name.clone());
-        all.extend(
-            names.map(|name| (name.clone(), Entry::plain(format!("{name}: not indexed yet")))),
-        );
-    }
-    all.extend(indexed.repositories.iter().map(|repo| (repo.name.clone(), entry(repo))));
+    let cursor = Cursor::read(&args.cursor, &state.root)?;
+    let (mut all, missing) = state.root.repository_names().await?;
     let (num_all, part) = (all.len(), args.query.trim().to_lowercase());
-    all.retain(|name, _| name.to_lowercase().contains(&part));
+    all.retain(|name| part.is_empty() || name.to_lowercase().contains(&part));
+    let rest = &all[all.partition_point(|name| *name <= cursor.mark)..];
+    let names = &rest[..rest.len().min(limit_or(args.limit, 100))];
+    let page = state.root.repositories_named(names).await?;
     let mut answer = Answer {
         totals: format!("{} of {num_all} repositories", all.len()),
         unit: "repositories",
         before: cursor.before,
-        missing: indexed.missing,
+        entries: names.iter().map(|name| find_entry(&page, name)).collect(),
+        more: names.len() < rest.len(),
+        missing: [missing, page.missing].concat(),
         ..Answer::default()
     };
     if all.is_empty() && num_all > 0 {
@@ -57,14 +50,15 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
                 .to_owned(),
         );
     }
-    let (names, entries): (Vec<_>, Vec<_>) =
-        all.into_iter().filter(|(name, _)| *name > cursor.mark).unzip();
-    Ok(Answer { entries, ..answer }.text(
-        &cursor,
-        limit_or(args.limit, 100),
-        args.max_tokens,
-        |shown| names[shown - 1].clone(),
-    ))
+    Ok(answer.text(&cursor, names.len(), args.max_tokens, |shown| names[shown - 1].clone()))
+}
+
+fn find_entry(page: &RepositoryPage, name: &str) -> Entry {
+    match page.repositories.binary_search_by(|repo| repo.name.as_str().cmp(name)) {
+        Ok(at) => entry(&page.repositories[at]),
+        Err(_) if page.missing.is_empty() => Entry::plain(format!("{name}: not indexed yet")),
+        Err(_) => Entry::plain(name.to_owned()),
+    }
 }
 
 /// Renders a repository in three forms: with all branches, with the default branch, and name only.

@@ -9,6 +9,8 @@ use ax_query_node_search::root::Root;
 
 /// Maximum number of names listed in a message.
 const NAMED: usize = 5;
+/// If this many names contain a short name, there may be more, so all repositories are listed.
+const MAX_SIMILAR: u32 = 5_000;
 /// Maximum number of skipped files examined per repository.
 const MOST_SKIPPED: u32 = 5_000;
 
@@ -175,17 +177,20 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, CodedEr
             format!("`{name}` is registered, but not indexed yet"),
         ));
     }
-    let all = state.root.all_repositories().await?.repositories;
     let end =
         name.rsplit("://").next().unwrap_or(name).trim_start_matches("git@").replace(':', "/");
     let end = format!("/{}", end.trim_end_matches('/').trim_end_matches(".git").to_lowercase());
+    let last = end.rsplit('/').next().unwrap_or_default();
+    let mut all = state.root.best_repositories(last, MAX_SIMILAR).await?;
+    if all.len() == MAX_SIMILAR as usize {
+        all = state.root.all_repositories().await?.repositories;
+    }
     let mut near: Vec<&Repository> =
         all.iter().filter(|it| format!("/{}", it.name.to_lowercase()).ends_with(&end)).collect();
     if let [only] = near[..] {
         return Ok(only.clone());
     }
     if near.is_empty() {
-        let last = end.rsplit('/').next().unwrap_or_default();
         near.extend(all.iter().filter(|it| it.name.to_lowercase().contains(last)));
     }
     let near: String = near.iter().take(NAMED).map(|it| format!("{}? ", it.name)).collect();

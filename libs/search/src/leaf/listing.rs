@@ -1,20 +1,19 @@
 //! Lists the repositories or the skipped files of a snapshot.
 
 use super::convert;
-use crate::root::branches::{branch_filters, matches_branch};
+use crate::root::branches::{BranchNotices, branch_filters, matches_branch};
 use ax_engine::{EngineError, SkippedDoc, Snapshot};
 use ax_model::{RepoName, RepositoryInfo};
-use ax_proto::search::{ListRequest, ListResponse};
+use ax_proto::search::{ListRequest, ListResponse, Repository};
 use ax_query::Query;
 use std::cmp::Reverse;
 
 /// Returns the query that filters a listing, or an empty string.
 pub(super) fn query_text(request: &ListRequest) -> &str {
-    if request.selecting_query.is_empty() {
-        &request.unindexed_branches_query
-    } else {
-        &request.selecting_query
-    }
+    [&request.selecting_query, &request.unindexed_branches_query, &request.branch_notices_query]
+        .into_iter()
+        .find(|text| !text.is_empty())
+        .map_or("", String::as_str)
 }
 
 /// Lists a page of repositories. `query` is the parsed [`query_text`].
@@ -28,24 +27,53 @@ pub(super) fn repositories(
         return best_repositories(snapshot, part, limit);
     }
     let filters = query.map(branch_filters).unwrap_or_default();
+    let mut notices =
+        query.filter(|_| !request.branch_notices_query.is_empty()).map(BranchNotices::new);
     let is_wanted = |info: &&RepositoryInfo| {
         let Some(query) = query else { return true };
+        if let Some(notices) = &mut notices {
+            return notices.add_indexed(info);
+        }
         let matches = |branch: &String| {
             filters.iter().any(|filter| matches_branch(filter, branch, &info.default_branch))
         };
         if request.selecting_query.is_empty() {
-            return info.branches_left_out.iter().any(matches);
+            return info.branches_left_out.iter().any(matches)
+                && query.expr.may_match_repository(info.name.as_str());
         }
         query.expr.may_match_repository(info.name.as_str())
             && (!request.with_indexed_branch || info.branches.iter().any(|it| matches(&it.name)))
     };
-    let mut found = snapshot
-        .repositories_from(request.repo.as_str().max(&request.after))
-        .skip_while(|info| info.name.as_str() == request.after)
-        .take_while(|info| request.repo.is_empty() || info.name.as_str() == request.repo)
+    let record = |info: &RepositoryInfo| {
+        if request.names_only {
+            Repository { name: info.name.as_str().to_owned(), ..Default::default() }
+        } else {
+            convert::repository(info)
+        }
+    };
+    let mut found = named_or_all(snapshot, request)
+        .skip_while(|info| info.name.as_str() <= request.after.as_str())
         .filter(is_wanted);
-    let repositories = found.by_ref().take(limit).map(convert::repository).collect();
+    let repositories = found.by_ref().take(limit).map(record).collect();
     ListResponse { repositories, more: found.next().is_some(), ..Default::default() }
+}
+
+/// Returns the repositories that `request` names or, if it names none, all from its `after` onwards.
+fn named_or_all<'a>(
+    snapshot: &'a Snapshot,
+    request: &'a ListRequest,
+) -> Box<dyn Iterator<Item = &'a RepositoryInfo> + 'a> {
+    let names = if request.repo.is_empty() {
+        &request.names[..]
+    } else {
+        std::slice::from_ref(&request.repo)
+    };
+    if names.is_empty() {
+        return Box::new(snapshot.repositories_from(&request.after));
+    }
+    Box::new(names.iter().filter_map(|name| {
+        snapshot.repositories_from(name).next().filter(|info| info.name.as_str() == name)
+    }))
 }
 
 fn best_repositories(snapshot: &Snapshot, part: &str, limit: usize) -> ListResponse {
@@ -158,7 +186,20 @@ mod tests {
             new.masked(|segment| segment.mask(|name| name == "shop").map(Arc::new)).unwrap();
         assert_eq!(list(&masked, all()), "shop");
         let selecting = |query: &str| ListRequest { selecting_query: query.into(), ..all() };
+        let notices = |query: &str| ListRequest { branch_notices_query: query.into(), ..all() };
+        let named =
+            || ListRequest { names: ["api", "sho", "zip"].map(String::from).into(), ..all() };
+        assert_eq!(list(&masked, named()), "");
+        assert_eq!(list(&masked, notices("x branch:main")), "");
+        let names = repositories(&new, &ListRequest { names_only: true, ..all() }, None, 1);
+        assert_eq!(names.repositories, [Repository { name: "Pay".into(), ..Default::default() }]);
         for (request, expected) in [
+            (named(), "api zip"),
+            (ListRequest { after: "b".into(), ..named() }, "zip"),
+            (notices("x branch:typo"), ""),
+            (notices("x branch:dev"), "shop"),
+            (notices("x repo:zip branch:main"), "Pay"),
+            (notices("x repo:zip branch:dev"), "shop zip"),
             (all(), "Pay api more"),
             (ListRequest { after: "api".into(), ..all() }, "shop zip"),
             (ListRequest { repo: "shop".into(), ..all() }, "shop"),

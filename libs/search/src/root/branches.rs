@@ -1,8 +1,26 @@
 //! Distinguishes branches that exist but are not indexed from branches that do not exist.
 
 use super::{ResolvedSearch, Root};
-use ax_proto::search::{Advice, Repository};
+use ax_model::RepositoryInfo;
+use ax_proto::search::{Advice, ListRequest, Repository};
 use ax_query::{Atom, Expr, Matcher, Query};
+
+/// Gathers the information for the notices about a query's `branch:` filters.
+///
+/// A leaf adds all its repositories, and returns only those that change the information. The root
+/// adds those, and gets the same notices as it would from all repositories.
+pub(crate) struct BranchNotices<'a> {
+    query: &'a Query,
+    filters: Vec<(&'a Matcher, Known)>,
+}
+
+/// The branches of one repository. `I` iterates over the names of the indexed branches.
+struct Branches<'a, I> {
+    repo: &'a str,
+    default: &'a str,
+    indexed: I,
+    left_out: &'a [String],
+}
 
 /// The information gathered about one `branch:` filter of a query.
 #[derive(Debug, Default)]
@@ -33,25 +51,61 @@ impl Root {
         resolved: &ResolvedSearch,
         is_empty: bool,
     ) -> Vec<Advice> {
-        let query = &resolved.query;
-        let mut known: Vec<(&Matcher, Known)> =
-            branch_filters(query).into_iter().map(|matcher| (matcher, Known::default())).collect();
-        if known.is_empty() {
+        let mut notices = BranchNotices::new(&resolved.query);
+        if notices.filters.is_empty() {
             return Vec::new();
         }
-        // Few searches need a notice, so avoid listing every repository for the others.
+        // Few searches need a notice, and these checks are cheaper than matching every branch.
         let exists = !is_empty || self.confirms_indexed_branches(resolved).await;
         if exists && !self.may_have_unindexed_branch(&resolved.text).await {
             return Vec::new();
         }
-        let Ok(all) = self.all_repositories().await else { return Vec::new() };
-        for repo in &all.repositories {
-            let is_searched = may_search(&query.expr, &repo.name);
-            known.iter_mut().for_each(|(matcher, known)| known.add(matcher, repo, is_searched));
+        let branch_notices_query = resolved.text.to_string();
+        let request = ListRequest { branch_notices_query, ..Default::default() };
+        let Ok(found) = self.all_pages(request).await else { return Vec::new() };
+        for repo in &found.repositories {
+            notices.add_listed(repo);
         }
-        let is_complete = all.missing.is_empty();
-        let told = known.iter().filter_map(|(_, known)| known.told(is_empty && is_complete));
-        told.map(|text| Advice { text, query: String::new() }).collect()
+        notices.finish(is_empty && found.missing.is_empty())
+    }
+}
+
+impl<'a> BranchNotices<'a> {
+    pub(crate) fn new(query: &'a Query) -> Self {
+        let filters = branch_filters(query).into_iter().map(|filter| (filter, Known::default()));
+        Self { query, filters: filters.collect() }
+    }
+
+    /// Adds a repository of a leaf's index. Returns false if it cannot affect the notices.
+    pub(crate) fn add_indexed(&mut self, repo: &RepositoryInfo) -> bool {
+        self.add(&Branches {
+            repo: repo.name.as_str(),
+            default: &repo.default_branch,
+            indexed: repo.branches.iter().map(|branch| branch.name.as_str()),
+            left_out: &repo.branches_left_out,
+        })
+    }
+
+    fn add_listed(&mut self, repo: &Repository) -> bool {
+        self.add(&Branches {
+            repo: &repo.name,
+            default: &repo.default_branch,
+            indexed: repo.branches.iter().map(|branch| branch.name.as_str()),
+            left_out: &repo.branches_left_out,
+        })
+    }
+
+    fn add<'b>(&mut self, branches: &Branches<'b, impl Iterator<Item = &'b str> + Clone>) -> bool {
+        let (is_searched, mut has_changed) = (may_search(&self.query.expr, branches.repo), false);
+        for (filter, known) in &mut self.filters {
+            has_changed |= known.add(filter, branches, is_searched);
+        }
+        has_changed
+    }
+
+    fn finish(self, is_empty: bool) -> Vec<Advice> {
+        let texts = self.filters.iter().filter_map(|(_, known)| known.told(is_empty));
+        texts.map(|text| Advice { text, query: String::new() }).collect()
     }
 }
 
@@ -70,27 +124,38 @@ pub(crate) fn matches_branch(filter: &Matcher, branch: &str, default_branch: &st
 }
 
 impl Known {
-    fn add(&mut self, wanted: &Matcher, repo: &Repository, is_searched: bool) {
-        let is_default = |name: &str| wanted.is_head() && name == repo.default_branch;
-        let matches = |name: &str| matches_branch(wanted, name, &repo.default_branch);
+    /// Returns true if the repository has changed the information.
+    fn add<'a>(
+        &mut self,
+        wanted: &Matcher,
+        branches: &Branches<'a, impl Iterator<Item = &'a str> + Clone>,
+        is_searched: bool,
+    ) -> bool {
+        let is_default = |name: &str| wanted.is_head() && name == branches.default;
+        let matches = |name: &str| matches_branch(wanted, name, branches.default);
         let is_name = |name: &str| name == wanted.source() || is_default(name);
-        let indexed = || repo.branches.iter().map(|branch| branch.name.as_str());
+        let indexed = || branches.indexed.clone();
         if !is_searched {
-            if self.elsewhere.is_none() && indexed().any(matches) {
-                self.elsewhere = Some(repo.name.clone());
+            let is_first = self.elsewhere.is_none() && indexed().any(matches);
+            if is_first {
+                self.elsewhere = Some(branches.repo.to_owned());
             }
-            return;
+            return is_first;
         }
+        let before = (self.is_name, self.is_indexed);
         self.is_name |= indexed().any(is_name);
         self.is_indexed |= indexed().any(matches);
-        for name in repo.branches_left_out.iter().filter(|name| matches(name)) {
+        let mut has_changed = before != (self.is_name, self.is_indexed);
+        for name in branches.left_out.iter().filter(|name| matches(name)) {
+            has_changed = true;
             self.is_name |= is_name(name);
             let left_out = &mut self.left_out[usize::from(!is_name(name))];
             match left_out.first {
                 Some(_) => left_out.others += 1,
-                None => left_out.first = Some((name.clone(), repo.name.clone())),
+                None => left_out.first = Some((name.clone(), branches.repo.to_owned())),
             }
         }
+        has_changed
     }
 
     /// Returns the notice for this filter, if one is needed.
@@ -145,16 +210,13 @@ mod tests {
             repo("web", &["dev"], &["main"]),
         ];
         let query = ax_query::parse(query, &ax_query::Limits::default()).unwrap();
-        let atoms = query.atoms();
-        let matcher = atoms.iter().find_map(|(atom, _)| match atom {
-            Atom::Branch(matcher) => Some(matcher),
-            _ => None,
-        });
-        let mut known = Known::default();
-        for repo in &repos {
-            known.add(matcher.unwrap(), repo, may_search(&query.expr, &repo.name));
+        let (mut leaf, mut root) = (BranchNotices::new(&query), BranchNotices::new(&query));
+        for repo in repos.iter().filter(|repo| leaf.add_listed(repo)) {
+            root.add_listed(repo);
         }
-        known.told(is_empty).unwrap_or_default()
+        let mut notices = root.finish(is_empty);
+        assert_eq!(notices, leaf.finish(is_empty), "the omitted repositories do not matter");
+        notices.pop().unwrap_or_default().text
     }
 
     #[test]

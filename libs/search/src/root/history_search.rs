@@ -3,7 +3,10 @@
 use super::Root;
 use ax_api::history_search::HistoryIndexBody;
 use ax_model::{Code, CodedError, HistoryDepth};
-use ax_proto::search::{Advice, CommitMatch, Summary};
+use ax_proto::{
+    cluster::HistoryProgress,
+    search::{Advice, CommitMatch, Summary},
+};
 use ax_query::{Atom, Query};
 
 /// Maximum number of repositories that a response reports as missing.
@@ -12,62 +15,101 @@ const MAX_LISTED: usize = 10;
 impl Root {
     /// Marks a history search as partial if a repository's commits are still being indexed.
     pub(super) fn add_history_gaps(&self, summary: &mut Summary, query: &Query) {
-        let unfinished = self.history_indexes(query).into_iter().filter_map(|(name, index)| {
-            let index = index.filter(|index| !index.complete)?;
-            let reason = index.pending().or_else(|| index.warning())?;
-            Some(self.missing_repository(&name, &CodedError::new(Code::NoHistory, reason)))
+        let mut gaps = Vec::new();
+        let is_unfinished = |index: &Index<'_>| index.is_enabled() && !index.progress.is_complete;
+        self.visit_history_indexes(query, is_unfinished, |name, index| {
+            if gaps.len() < MAX_LISTED
+                && let Some(body) =
+                    HistoryIndexBody::new(index.depth.0, Some(index.progress.clone()))
+                && let Some(reason) = body.pending().or_else(|| body.warning())
+            {
+                gaps.push(self.missing_repository(name, &CodedError::new(Code::NoHistory, reason)));
+            }
         });
-        summary.missing.extend(unfinished.take(MAX_LISTED));
+        summary.missing.extend(gaps);
         summary.partial |= !summary.missing.is_empty();
     }
 
     /// Explains which of the selected repositories have no history index, or only a limited one.
     pub(super) fn about_history(&self, query: &Query) -> Vec<Advice> {
-        let all = self.history_indexes(query);
-        let names_with = |is_wanted: fn(Option<&HistoryIndexBody>) -> bool| {
-            let mut names = all.iter().filter(|(_, index)| is_wanted(index.as_ref()));
-            let (first, _) = names.next()?;
-            Some(match names.count() {
-                0 => first.clone(),
-                num => format!("{first} and {num} more"),
-            })
-        };
-        let is_limited = |index: Option<&HistoryIndexBody>| {
-            index.is_some_and(|it| it.depth.parse() != Ok(HistoryDepth::ALL))
-        };
+        let mut groups: [(String, usize); 4] = Default::default();
+        self.visit_history_indexes(
+            query,
+            |index| index.limitations().contains(&true),
+            |name, index| {
+                for ((first, count), applies) in groups.iter_mut().zip(index.limitations()) {
+                    if applies && *count == 0 {
+                        name.clone_into(first);
+                    }
+                    *count += usize::from(applies);
+                }
+            },
+        );
+        let [disabled, failed, limited, incomplete] = groups.map(|(first, count)| match count {
+            0 => None,
+            1 => Some(first),
+            _ => Some(format!("{first} and {} more", count - 1)),
+        });
         let has_branch_pattern = query.revision().is_ok_and(|named| named.is_none())
             && query
                 .atoms()
                 .iter()
                 .any(|(atom, _)| matches!(atom, Atom::Branch(it) if !it.is_head()));
         let notes = [
-            names_with(|index| index.is_none()).map(|names| format!("History is not indexed for {names}. To index it, run `ax repos add SOURCE --history all`.")),
-            names_with(|index| index.is_some_and(|it| it.complete && !it.failure.is_empty())).map(|names| format!("History is not available for {names}. `ax repos show` gives the reason.")),
-            names_with(is_limited).map(|names| format!("Only recent commits are indexed for {names}.")),
-            names_with(|index| index.is_some_and(|it| it.num_incomplete > 0)).map(|names| format!("Some oversized or unreadable changes are not indexed for {names}.")),
+            disabled.map(|names| format!("History is not indexed for {names}. To index it, run `ax repos add SOURCE --history all`.")),
+            failed.map(|names| format!("History is not available for {names}. `ax repos show` gives the reason.")),
+            limited.map(|names| format!("Only recent commits are indexed for {names}.")),
+            incomplete.map(|names| format!("Some oversized or unreadable changes are not indexed for {names}.")),
             has_branch_pattern.then(|| "With a pattern or several branch filters, commits on the default branch belong only to that branch. Name one branch to search its whole history.".to_owned()),
         ];
         notes.into_iter().flatten().map(|text| Advice { text, query: String::new() }).collect()
     }
 
-    /// Returns the readable repositories that a history query selects. Empty for any other query.
-    fn history_indexes(&self, query: &Query) -> Vec<(String, Option<HistoryIndexBody>)> {
+    /// Visits the readable repositories that a history query selects, if their index `is_wanted`.
+    /// Does nothing for any other query.
+    fn visit_history_indexes(
+        &self,
+        query: &Query,
+        is_wanted: impl Fn(&Index<'_>) -> bool,
+        mut visit: impl FnMut(&str, &Index<'_>),
+    ) {
         let Some(cluster) = self.inner.cluster.as_ref().filter(|_| query.shape.history.is_some())
         else {
-            return Vec::new();
+            return;
         };
-        let (registrations, progress) = (cluster.registrations.rows(), cluster.progress.rows());
-        let selected = registrations.values().filter(|it| {
-            !it.removed && self.may_read(&it.name) && query.expr.may_match_repository(&it.name)
-        });
-        selected
-            .map(|it| {
-                let state = progress
-                    .get(&it.name)
-                    .and_then(|report| report.notes.as_ref()?.history.clone());
-                (it.name.clone(), HistoryIndexBody::new(it.history_depth, state))
-            })
-            .collect()
+        let (registrations, reports) = (cluster.registrations.rows(), cluster.progress.rows());
+        let not_started = HistoryProgress::default();
+        for registration in registrations.values().filter(|it| !it.removed) {
+            let (name, depth) = (&registration.name, HistoryDepth(registration.history_depth));
+            let report = if depth == HistoryDepth::OFF { None } else { reports.get(name) };
+            let progress = report.and_then(|report| report.notes.as_ref()?.history.as_ref());
+            let index = Index { depth, progress: progress.unwrap_or(&not_started) };
+            if is_wanted(&index) && self.may_read(name) && query.expr.may_match_repository(name) {
+                visit(name, &index);
+            }
+        }
+    }
+}
+
+/// The state of one repository's history index.
+struct Index<'a> {
+    depth: HistoryDepth,
+    progress: &'a HistoryProgress,
+}
+
+impl Index<'_> {
+    fn is_enabled(&self) -> bool {
+        self.depth != HistoryDepth::OFF
+    }
+
+    /// Returns whether the index is disabled, has failed, has only recent commits, and lacks changes.
+    fn limitations(&self) -> [bool; 4] {
+        [
+            !self.is_enabled(),
+            self.progress.is_complete && !self.progress.failure.is_empty(),
+            self.is_enabled() && self.depth != HistoryDepth::ALL,
+            self.progress.num_incomplete > 0,
+        ]
     }
 }
 

@@ -9,7 +9,7 @@ use ax_model::{Code, CodedError, RepoName, Router, ShardId, VersionToken};
 use ax_proto::search::{
     FileRequest, FileResponse, ListRequest, ListResponse, Missing, Repository, SkippedFile,
 };
-use futures::{StreamExt, stream::FuturesUnordered};
+use futures::{StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use std::{
     cmp::Reverse,
     time::{Duration, Instant},
@@ -117,21 +117,58 @@ impl Root {
         &self,
         query: &str,
     ) -> Result<RepositoryPage, CodedError> {
-        let mut all = RepositoryPage { more: true, ..Default::default() };
-        while all.more {
-            let after = all.repositories.last().map_or("", |last| last.name.as_str());
-            let request = ListRequest {
-                limit: PAGE,
-                after: after.to_owned(),
-                selecting_query: query.to_owned(),
-                ..Default::default()
-            };
-            let page = self.repository_page(request).await?;
-            all.more = page.more;
-            all.repositories.extend(page.repositories);
-            all.missing.extend(page.missing);
+        self.all_pages(ListRequest { selecting_query: query.to_owned(), ..Default::default() })
+            .await
+    }
+
+    /// Returns the sorted names of all repositories, and the shards that are missing. Unless a shard
+    /// is missing, this includes the repositories that are registered but not indexed yet.
+    pub async fn repository_names(&self) -> Result<(Vec<String>, Vec<Missing>), CodedError> {
+        let indexed =
+            self.all_pages(ListRequest { names_only: true, ..Default::default() }).await?;
+        Ok((self.with_registered(indexed.repositories, &indexed.missing), indexed.missing))
+    }
+
+    fn with_registered(&self, indexed: Vec<Repository>, missing: &[Missing]) -> Vec<String> {
+        let mut names: Vec<String> = indexed.into_iter().map(|repo| repo.name).collect();
+        if let Some(cluster) = self.inner.cluster.as_ref().filter(|_| missing.is_empty()) {
+            let rows = cluster.registrations.rows();
+            let registered = rows.values().filter(|it| !it.removed && self.may_read(&it.name));
+            names.extend(registered.map(|it| it.name.clone()));
+            names.sort();
+            names.dedup();
         }
-        Ok(all)
+        names
+    }
+
+    /// Lists the repositories with these sorted `names`. Nodes of older releases also return the
+    /// others.
+    pub async fn repositories_named(&self, names: &[String]) -> Result<RepositoryPage, CodedError> {
+        if names.is_empty() {
+            return Ok(RepositoryPage::default());
+        }
+        self.all_pages(ListRequest { names: names.to_vec(), ..Default::default() }).await
+    }
+
+    /// Lists every repository that `filter` selects. The future is boxed so that it is compiled in
+    /// this crate, which is optimised, and not in the caller's.
+    pub(super) fn all_pages(
+        &self,
+        filter: ListRequest,
+    ) -> BoxFuture<'_, Result<RepositoryPage, CodedError>> {
+        Box::pin(async move {
+            let mut all = RepositoryPage { more: true, ..Default::default() };
+            while all.more {
+                let after = all.repositories.last().map_or("", |last| last.name.as_str());
+                let request =
+                    ListRequest { limit: PAGE, after: after.to_owned(), ..filter.clone() };
+                let page = self.repository_page(request).await?;
+                all.more = page.more;
+                all.repositories.extend(page.repositories);
+                all.missing.extend(page.missing);
+            }
+            Ok(all)
+        })
     }
 
     /// Returns up to `limit` repositories whose lower-case name contains `part`: by rank, and then
@@ -158,7 +195,7 @@ impl Root {
         Ok(found)
     }
 
-    /// Returns false if no repository has an unindexed branch that `query` selects.
+    /// Returns false if no searched repository has an unindexed branch that `query` selects.
     pub(super) async fn may_have_unindexed_branch(&self, query: &str) -> bool {
         let unindexed_branches_query = query.to_owned();
         let request = ListRequest { unindexed_branches_query, limit: 1, ..Default::default() };
@@ -167,7 +204,7 @@ impl Root {
     }
 
     /// Returns true if each `branch:` filter is known to match an indexed branch of a searched
-    /// repository. This reads one record per shard, so false only means that a full listing is needed.
+    /// repository. This reads one record per shard, so false only means that more records are needed.
     pub(super) async fn confirms_indexed_branches(&self, search: &ResolvedSearch) -> bool {
         let request = ListRequest {
             selecting_query: search.text.to_string(),

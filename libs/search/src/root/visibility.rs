@@ -64,9 +64,8 @@ impl Root {
         if self.models().settings.exclude.is_empty() {
             return Ok(self.clone());
         }
-        let all = self.all_repositories().await?.repositories;
-        let allowed =
-            all.iter().map(|repo| repo.name.as_str()).filter(|name| self.models().allows(name));
+        let (all, _) = self.repository_names().await?;
+        let allowed = all.iter().map(String::as_str).filter(|name| self.models().allows(name));
         let readable = self.visibility.readable.narrowed(allowed);
         Ok(self.with_visibility(Visibility { readable, ..self.visibility.clone() }))
     }

@@ -123,6 +123,9 @@ list_files {"repo": "shop"} → 5 paths; complete=yes|a b/|dump.sql|long.txt|src
 list_files {"repo": "shop", "glob": "*.py"} → no path matches `glob`
 list_files {"repo": "shop", "path": "lib"} → no such directory
 list_repos {"query": "ACME"} → 1 of 2 repositories; complete=yes|git.x/acme/shop: 2 files; main@c0ffee
+list_repos {"limit": 1} → repositories 1-1 shown; complete=no; cursor=1:git.x/acme/shop|git.x/acme/shop: 2 files
+list_repos {"cursor": "1:git.x/acme/shop"} → 2 of 2 repositories; repositories 2-2 shown; complete=yes|many: 2 files
+list_repos {"query": "nothing"} → 0 of 2 repositories; complete=yes|note: No repository name contains
 "#;
 
 #[tokio::test]
