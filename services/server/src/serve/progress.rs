@@ -1,16 +1,15 @@
 //! Shows import progress for `ax serve`: a progress bar per repository on a terminal, and otherwise
 //! a log line for each phase change.
 
-use ax_cluster::{Cluster, IngestProgress};
+use ax_cluster::{Cluster, Cursor, IngestProgress};
 use ax_common::{format_age, format_bytes};
 use ax_terminal::import_progress::describe_files;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use std::{collections::BTreeMap, io::IsTerminal, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-/// Pause after an update, per repository. An update visits every repository, so updating after
-/// each change would make importing many repositories take quadratic time.
-const PAUSE_PER_ROW: Duration = Duration::from_micros(500);
+/// Minimum time between two updates.
+const PAUSE: Duration = Duration::from_millis(10);
 
 /// Shows import progress until `shutdown` is cancelled.
 pub async fn show(cluster: Cluster, shutdown: CancellationToken) {
@@ -19,14 +18,16 @@ pub async fn show(cluster: Cluster, shutdown: CancellationToken) {
         true => Box::new(Bars::default()),
         false => Box::new(Lines::default()),
     };
+    let mut cursor = Cursor::default();
     loop {
-        let mut pause = Duration::ZERO;
-        for progress in table.rows().values() {
-            screen.update(progress);
-            pause += PAUSE_PER_ROW;
+        match table.changes(&mut cursor) {
+            (rows, Some(changed)) => {
+                changed.iter().filter_map(|name| rows.get(name)).for_each(|it| screen.update(it));
+            }
+            (rows, None) => rows.values().for_each(|progress| screen.update(progress)),
         }
         let next_update = async {
-            tokio::time::sleep(pause).await;
+            tokio::time::sleep(PAUSE).await;
             table.changed().await;
         };
         tokio::select! {
