@@ -146,6 +146,10 @@ class Cluster:
             figures["idle, % of a core"] = 100 * idle_cores
             for measure in ("first-page", "counting"):
                 figures |= self.measure_queries(self.queries, measure, grid.rounds, idle_cores)
+            # A separate round for the lines could save at most the difference to a first page.
+            without_lines = [f"{query} select:file" for query in self.queries]
+            costs = self.measure_queries(without_lines, "first-page", grid.rounds, idle_cores)
+            figures["first page without lines, CPU-ms"] = costs["first page, CPU-ms"]
             say(", ".join(f"{name}: {value:.1f}" for name, value in figures.items() if "CPU" in name))
             rows.append(FanOutRow(stage.size, num_shards, num_nodes, figures))
         self.resize(1)
