@@ -66,9 +66,7 @@ impl Document<'_, '_> {
             let each = shown.iter().filter_map(|one| self.matches_on(*one, *end, caches));
             late.spans.extend(each.flat_map(|it| it.spans));
         }
-        late.spans.extend(&all.spans);
-        late.spans.sort_unstable();
-        late.spans.dedup();
+        late.merge_spans(&all.spans);
         // Drop lines that have no match range, because they would look like context lines.
         lines.retain(|end| {
             let last = late.spans[..late.spans.partition_point(|it| it.0 <= *end)].last();

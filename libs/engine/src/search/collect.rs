@@ -66,8 +66,15 @@ impl Collected {
     /// Adds the lines and matches of another pattern.
     pub(super) fn merge(&mut self, other: &Self) {
         self.lines = union(&self.lines, &other.lines);
-        self.spans.extend_from_slice(&other.spans);
-        self.spans.sort_unstable();
+        self.merge_spans(&other.spans);
+    }
+
+    /// Adds match ranges, but not their lines.
+    pub(super) fn merge_spans(&mut self, spans: &[(u32, u32)]) {
+        self.spans.extend_from_slice(spans);
+        // The stable sort merges the presorted runs. The closure gives this crate its own copy of
+        // the sort; without one, rustc may reuse the copy of an unoptimised dependency.
+        self.spans.sort_by_key(|(start, end)| u64::from(*start) << 32 | u64::from(*end));
         self.spans.dedup();
     }
 
