@@ -9,7 +9,6 @@ use crate::{
 use ax_query_node_search::response_budget::Reader;
 use ax_tls::ServerCertificates;
 use axum::{Router, body::Body, extract::ConnectInfo};
-use futures::future::BoxFuture;
 use http::{HeaderValue, header};
 use hyper::{
     Request, Response,
@@ -60,19 +59,7 @@ pub struct Shutdown {
 /// Serves `router` until stopped, then waits for in-flight requests to finish.
 ///
 /// This replaces `axum::serve`, which has neither a header timeout nor a connection limit.
-pub fn serve(
-    listener: TcpListener,
-    router: Router,
-    timeouts: Timeouts,
-    certificates: Option<ServerCertificates>,
-    shutdown: Shutdown,
-) -> BoxFuture<'static, ()> {
-    // Without the box, hyper's generic code would be compiled in the caller's crate, which the
-    // everyday build does not optimise.
-    Box::pin(accept_until_stopped(listener, router, timeouts, certificates, shutdown))
-}
-
-async fn accept_until_stopped(
+pub async fn serve(
     listener: TcpListener,
     router: Router,
     timeouts: Timeouts,
