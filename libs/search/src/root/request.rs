@@ -62,8 +62,8 @@ pub(super) struct ResolvedSearch {
     /// The current date in days since the Unix epoch. All shards use the same value, so their
     /// scores are comparable.
     pub(super) today: u32,
-    /// Combines the calls to each node. It is `None` for `all`, because a batch is read at once, and
-    /// those replies should be read only as fast as the client takes them.
+    /// Combines the calls to each node. It is `None` if all files are returned, because a batch is
+    /// read at once, and those replies should be read only as fast as the client takes them.
     pub(super) batcher: Option<Batcher>,
     pub(super) started: Instant,
     pub(super) deadline: Instant,
@@ -105,7 +105,7 @@ impl ResolvedSearch {
             wait_for: resolve_token(&request.wait_for, limits)?,
             request_id: request_id(request.request_id),
             today: today(),
-            batcher: (!options.all).then(Batcher::default),
+            batcher: (!options.all || options.count_only).then(Batcher::default),
             started: now,
             deadline,
         })
@@ -348,6 +348,17 @@ mod tests {
     fn refused(code: Code, field: &str, change: impl FnOnce(&mut SearchRequest)) {
         let fault = resolve(change).unwrap_err();
         assert_eq!((fault.code, fault.field.as_str()), (code, field), "{fault}");
+    }
+
+    #[test]
+    fn calls_are_batched_unless_all_files_are_returned() {
+        for (all, count_only, is_batched) in
+            [(false, false, true), (false, true, true), (true, true, true), (true, false, false)]
+        {
+            let options = SearchOptions { all, count_only, ..Default::default() };
+            let resolved = resolve(|request| request.options = Some(options)).unwrap();
+            assert_eq!(resolved.batcher.is_some(), is_batched, "{options:?}");
+        }
     }
 
     #[test]
