@@ -44,7 +44,9 @@ impl Checker {
     pub(super) fn check_not_backed_up(&self, chain: &Chain, path: &str) {
         require!(!self.pinned.contains(path), I11, "{path} is deleted, and in a snapshot");
         let oldest_ms = kernel::true_ms() - self.retention.as_millis() as i64 + 3 * MAX_SKEW_MS;
-        for pair in chain.links.windows(2) {
+        // The retention period does not cover a manifest with an import's provisional segments.
+        let is_import = |link: &Link| link.manifest.segments.iter().any(|it| it.is_provisional);
+        for pair in chain.links.windows(2).filter(|pair| !is_import(&pair[0])) {
             let pair = (&pair[0].manifest, &pair[1].manifest);
             or_end(check_retained(pair, oldest_ms, |entry| !path.contains(&entry.id.0)));
         }
