@@ -35,7 +35,8 @@ install_helm_docs() { conda helm-docs helm-docs=1.14.2 || go_install github.com/
 
 install_schemas() {
   rm -rf "$schemas.part"
-  pip download -q --no-deps -d "$schemas.part" kubernetes-validate==1.37.0 &&
+  "$servers_dir/install.sh" pip &&
+    python3 -m pip download -q --no-deps -d "$schemas.part" kubernetes-validate==1.37.0 &&
     python3 "$here/schemas.py" "$schemas.part"/*.whl "$schemas.part" "${versions[@]}" &&
     rm "$schemas.part"/*.whl &&
     mv "$schemas.part" "$schemas"
@@ -54,16 +55,16 @@ for_etcd() {
 }
 
 for_cluster() {
-  local packages=(containerd runc containernetworking-plugins iptables nftables conntrack ipset jq)
-  dpkg-query -W "${packages[@]}" >/dev/null 2>&1 || try packages '30 s' debian "${packages[@]}"
+  local packages=(containernetworking-plugins iptables nftables conntrack ipset jq)
+  if ! has containerd runc iptables nft conntrack ipset jq || [ ! -x /usr/lib/cni/bridge ]; then
+    uses_apt || die "install the equivalents of these Debian packages, with the CNI plugins in /usr/lib/cni: containerd runc ${packages[*]}"
+    # Docker's containerd.io, which GitHub's runners have, provides both programs and conflicts with these packages.
+    has containerd runc || packages+=(containerd runc)
+    try packages '30 s' apt_install "${packages[@]}"
+  fi
   has kube-apiserver && has kubelet && has kubectl && has coredns && return
   has micromamba || die 'Kubernetes comes from conda-forge: install micromamba, or put kube-apiserver, kubelet and the rest on the PATH'
   try kubernetes '20 s' conda kubernetes kubernetes-{server,node,client}=1.34.3 coredns=1.8.4
-}
-
-debian() {
-  local install=(apt-get -qq -o DPkg::Lock::Timeout=300 install --yes --no-install-recommends "$@")
-  "${install[@]}" || { apt-get -qq update && "${install[@]}"; }
 }
 
 mkdir -p "$cache"

@@ -10,5 +10,3 @@ PATH=$PATH:$tools/bin:/usr/local/go/bin:/usr/sbin:/sbin
 schemas=$tools/schemas
 # shellcheck disable=SC2034
 versions=(1.27 1.32 1.37)          # to render the chart for: the oldest that Chart.yaml allows, and the newest
-
-has() { command -v "$1" >/dev/null; }

@@ -17,7 +17,7 @@ need_rust() {
 }
 
 need_python() {
-  [ -d "$guests/python" ] || python3 -m venv "$guests/python" || return
+  [ -x "$guests/python/bin/pip" ] || { "$servers_dir/install.sh" venv && python3 -m venv "$guests/python"; } || return
   "$guests/python/bin/pip" install --quiet --disable-pip-version-check -r "$templates/requirements.txt" || return
   PATH=$PATH:$guests/python/bin
 }

@@ -19,6 +19,8 @@ keycloak_version=26.4.7
 terraform_version=1.15.5
 
 servers_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# shellcheck source=tests/servers/system.sh
+source "$servers_dir/system.sh"
 cache=${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx}
 kafka_jars=$cache/kafka-$kafka_version
 kafka_archive=$kafka_jars.jsa
@@ -31,7 +33,7 @@ weed=$cache/seaweedfs-$seaweedfs_version/bin/weed
 azurite=$cache/azurite-$azurite_version
 keycloak=$cache/keycloak-$keycloak_version
 linters=$cache/linters-$ruff_version-$mypy_version
-git_servers=$cache/git-servers-1   # sshd and lighttpd, unpacked
+git_servers=$cache/git-servers-2-$codename   # sshd and lighttpd, unpacked
 
 say() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; }
 die() { say "$*"; exit 1; }

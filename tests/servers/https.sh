@@ -45,7 +45,8 @@ ssl.privkey = "$data/server.key"
 auth.backend = "plain"
 auth.backend.plain.userfile = "$data/passwords"
 alias.url = ("/git/" => "$backend/", "/private/" => "$backend/")
-\$HTTP["url"] =~ "^/(git|private)/" {
+# Newer versions of lighttpd match this against the URL without its path info, which leaves only /git or /private.
+\$HTTP["url"] =~ "^/(git|private)(/|\$)" {
   cgi.assign = ("" => "")
   setenv.add-environment = ("GIT_PROJECT_ROOT" => "$repos", "GIT_HTTP_EXPORT_ALL" => "1")
 }
@@ -55,4 +56,9 @@ auth.require = (
   "/renamed/" => ("method" => "basic", "realm" => "git", "require" => "valid-user"),
 )
 CONFIG
-exec "$git_servers/usr/sbin/lighttpd" -D -f lighttpd.conf -m "$git_servers/usr/lib/lighttpd"
+if uses_apt; then
+  use_unpacked_libraries "$git_servers"
+  exec "$git_servers/usr/sbin/lighttpd" -D -f lighttpd.conf -m "$git_servers/usr/lib/lighttpd"
+fi
+PATH=$PATH:$extra_path
+exec lighttpd -D -f lighttpd.conf

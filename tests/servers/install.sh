@@ -1,113 +1,46 @@
 #!/usr/bin/env bash
-# Installs what building and testing need and this machine lacks, and says what and how long.
+# Installs the missing tools and servers that the build and the tests need.
 #
-#   install.sh [build|browser|headless|linters|deny|mdbook|gitea|etcd|kafka|s3|clouds|sshd|https|haproxy|network|tools|perf|all]... (all when nothing is named)
-#   install.sh [minio|seaweedfs|azurite|keycloak]...   (for `make test-integrations`; not part of `all`)
+#   install.sh prerequisites   installs the system packages for `make test`, and compiles nothing
+#   install.sh [all]           installs everything for `make test` except the browser
+#   install.sh GROUP...        installs only the named groups, which are listed below
 #
-# Idempotent, and quick when nothing is missing. Debian packages need root or sudo; the rest goes to
-# ${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx} and needs neither.
+# If a tool cannot be installed, the script lists all such tools and exits with 1, before it builds any server.
+# It installs system packages only on Debian and Ubuntu, as root or with sudo. Everything else goes into
+# ${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx}.
 set -euo pipefail
-source "$(dirname "$0")/common.sh"
-PATH=$PATH:/usr/sbin:/sbin:/usr/local/go/bin
+source "$(dirname "$0")/prerequisites.sh"
+PATH=$PATH:$extra_path
 
-has() { command -v "$1" >/dev/null; }
-installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+# A group consists of its rows in prerequisites.sh, and of the function install_GROUP if there is one.
+test_groups=(build tools etcd haproxy sshd https clouds kafka s3)
+other_groups=(browser headless dist package linters pip venv deny mdbook network perf gitea minio seaweedfs azurite keycloak)
 
-# `packages HOW_LONG NAME...` installs the Debian packages that are not there.
-packages() {
-  local how_long=$1 missing=() name
-  shift
-  has dpkg-query || die "this is not a Debian-like system; install by hand what these packages hold: $*"
-  for name in "$@"; do installed "$name" || missing+=("$name"); done
-  [ ${#missing[@]} -gt 0 ] || return 0
-  local root=()
-  [ "$(id -u)" = 0 ] || root=(sudo)
-  [ ${#root[@]} = 0 ] || has sudo || die "needs root or sudo to install: ${missing[*]}"
-  say "installing Debian packages (about $how_long): ${missing[*]}"
-  # The lists may be stale or absent on a fresh image; refresh them only when the install fails.
-  local apt=("${root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300)
-  local install=("${apt[@]}" install --yes --no-install-recommends "${missing[@]}")
-  "${install[@]}" >/dev/null 2>&1 || { "${apt[@]}" update && "${install[@]}" >/dev/null; }
-}
-
-# protoc, with the well-known types that its package only recommends, for etcd's contracts and for raft;
-# the rest for librdkafka, which is built from source because
-# distributions carry versions that are too old.
-install_build() {
-  has cargo || die "needs Rust: https://rustup.rs"
-  packages '30 s' protobuf-compiler libprotobuf-dev g++ make patch cmake pkg-config libssl-dev zlib1g-dev libcurl4-openssl-dev
-  packages '5 s' dpkg-dev ca-certificates
-}
-
-install_etcd() {
-  has etcd && has etcdctl || packages '10 s' etcd-server etcd-client
-}
-
-# The page is tested in a real browser, driven from Node.js.
-install_browser() {
-  has "${CHROMIUM:-chromium}" || packages '40 s' chromium fonts-dejavu-core
-  has npm || packages '40 s' nodejs npm
-  [ "$(node -p 'parseInt(process.versions.node)')" -ge 20 ] || die "needs Node.js 20 or newer (https://nodejs.org); here is $(node -v)"
-}
-
-# Chromium without its toolbars, for measuring: without a graphics card, drawing them takes as long as a page.
-install_headless() {
-  has chromium-headless-shell || packages '30 s' chromium-headless-shell
-}
-
+# PEP 668 does not restrict an installation with --target.
 install_linters() {
-  has shellcheck || packages '10 s' shellcheck
   [ ! -d "$linters" ] || return 0
-  has pip || packages '20 s' python3-pip
   say "installing ruff and mypy (about 10 s) to $linters"
   rm -rf "$linters.part"
-  pip install -q --target "$linters.part" "ruff==$ruff_version" "mypy==$mypy_version"
+  python3 -m pip install -q --no-compile --target "$linters.part" "ruff==$ruff_version" "mypy==$mypy_version"
   mv "$linters.part" "$linters"
 }
 
-install_haproxy() {
-  has haproxy || packages '5 s' haproxy
-}
-
-# For faults between network namespaces.
-install_network() {
-  has nft && has tc || packages '5 s' nftables iproute2
-}
-
-# ripgrep is the oracle that search results are compared with; setpriv (util-linux) ties a server's
-# life to its test's. Vim and Neovim run the recipes of the editor guides, and script (bsdutils) provides a terminal for the pager.
-# aiosmtpd receives the email of monitors.
-install_tools() {
-  has rg || packages '5 s' ripgrep
-  has git || packages '10 s' git
-  has setpriv || packages '5 s' util-linux
-  has vim || packages '10 s' vim
-  has nvim || packages '10 s' neovim
-  has script || packages '5 s' bsdutils
-  /usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || packages '5 s' python3-aiosmtpd
-}
-
-# What `ax perf inspect` samples with. Its test does without where there is none, as in some containers.
-install_perf() {
-  has perf || (packages '10 s' linux-perf) || say "there is no linux-perf to be had: no test will sample a process"
-}
-
-java_is_new_enough() {
-  local version
-  version=$(java -version 2>&1 | sed -n 's/.* version "\([0-9]*\).*/\1/p' | head -1)
-  [ "${version:-0}" -ge "$kafka_java" ]
+# Only one test needs perf, and some kernels have no package for it. A failure is recorded, so that later runs do not
+# call sudo and apt again.
+install_optional_perf() {
+  local failed=$cache/perf-unavailable
+  if [ -e "$failed" ] || provide perf; then return 0; fi
+  say 'perf is not installed, so the profiling test will be skipped; to try again, run `tests/servers/install.sh perf`'
+  : >"$failed"
 }
 
 install_kafka() {
-  [ ! -d "$kafka_jars" ] || ! has java || return 0
-  has java || packages '40 s' default-jre-headless
-  java_is_new_enough || die "needs Java $kafka_java or newer on the PATH; here is $(java -version 2>&1 | head -1)"
   [ ! -d "$kafka_jars" ] || return 0
-  has mvn || packages '30 s' maven
   say "downloading Kafka $kafka_version by maven (about 10 s, 45 MB) to $kafka_jars"
   local part=$kafka_jars.part
   rm -rf "$part"
-  mvn -q -B -f "$servers_dir/kafka/pom.xml" "-Dkafka.version=$kafka_version" \
+  # Maven exits before the JVM's optimising compiler would pay off.
+  MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" mvn -q -B -f "$servers_dir/kafka/pom.xml" "-Dkafka.version=$kafka_version" \
     dependency:copy-dependencies "-DoutputDirectory=$part"
   mv "$part" "$kafka_jars"
 }
@@ -118,18 +51,14 @@ install_kafka_archive() {
   "$servers_dir/kafka/archive.sh" || say "Kafka will start more slowly without the archive"
 }
 
-install_clouds() {
-  has python3 || packages '10 s' python3
-}
-
 install_s3() {
   [ ! -x "$versitygw" ] || return 0
-  has go || die "needs Go $versitygw_go or newer to build the S3 server (https://go.dev/dl)"
   say "building versitygw $versitygw_version with $(go env GOVERSION) (about 2 min on two cores) to $versitygw"
   local part=${versitygw%/*}.part
   rm -rf "$part"
   mkdir -p "$part"
-  if ! GOFLAGS=-mod=mod GOBIN=$part nice go install -ldflags='-s -w' \
+  # To save CPU time, the compiler omits debug information, does not inline, and collects its garbage less often.
+  if ! GOGC=400 GOFLAGS=-mod=mod GOBIN=$part nice go install -gcflags='all=-dwarf=false -l' -ldflags='-s -w' \
     "github.com/versity/versitygw/cmd/versitygw@$versitygw_version" >"$part/log" 2>&1; then
     tail -n 20 "$part/log" >&2
     die "versitygw did not build; it needs Go $versitygw_go or newer, here is $(go version)"
@@ -137,31 +66,23 @@ install_s3() {
   mv "$part" "${versitygw%/*}"
 }
 
-# Unpacked beside the system rather than installed: an installed package starts its server, on the well-known
-# port and for everybody, and neither a test nor its user asked for that.
-git_server_packages=(openssh-server libwrap0 lighttpd lighttpd-mod-openssl)
-
-install_git_servers() {
-  [ ! -d "$git_servers" ] || return 0
-  # As root, sshd wants a user to be nobody with; the package would make the same one.
-  [ "$(id -u)" != 0 ] || id sshd >/dev/null 2>&1 ||
-    useradd --system --no-create-home --home-dir /run/sshd --shell /usr/sbin/nologin sshd
-  # What the unpacked servers, their scripts and their clients need of the system.
-  packages '10 s' git openssh-client openssl libnettle8 libpcre2-8-0 libxxhash0 libnsl2
-  say "unpacking ${git_server_packages[*]} (1 MB) to $git_servers"
-  local part=$git_servers.part
-  rm -rf "$part"
-  mkdir -p "$part/debs"
-  ( cd "$part/debs" && apt-get -qq download "${git_server_packages[@]}" >/dev/null 2>&1 ) ||
-    die "cannot download ${git_server_packages[*]}; apt-get update may help"
-  local deb
-  for deb in "$part"/debs/*.deb; do dpkg-deb -x "$deb" "$part"; done
-  rm -r "$part/debs"
-  mv "$part" "$git_servers"
+# These packages are only unpacked, because installing them would start servers on public ports.
+# Without apt, the tests use the system's sshd and lighttpd.
+unpack_git_servers() {
+  uses_apt && [ ! -d "$git_servers" ] || return 0
+  say "unpacking sshd and lighttpd to $git_servers"
+  unpack_packages "$git_servers" openssh-server lighttpd lighttpd-mod-openssl
 }
 
-install_sshd() { install_git_servers; }
-install_https() { install_git_servers; }
+install_https() { with_lock git_servers unpack_git_servers; }
+
+install_sshd() {
+  # When root runs sshd, it needs the privilege separation user that its package would create.
+  if uses_apt && is_root && ! id sshd >/dev/null 2>&1; then
+    useradd --system --no-create-home --home-dir /run/sshd --shell /usr/sbin/nologin sshd
+  fi
+  with_lock git_servers unpack_git_servers
+}
 
 # Licences, bans and sources of what we depend on: part of the lints.
 install_deny() {
@@ -206,7 +127,6 @@ install_seaweedfs() {
 
 install_azurite() {
   [ ! -d "$azurite" ] || return 0
-  has npm || packages '40 s' nodejs npm
   say "downloading Azurite $azurite_version with npm (about 1 min) to $azurite"
   rm -rf "$azurite.part"
   npm install --silent --no-audit --no-fund --no-update-notifier --ignore-scripts --prefix "$azurite.part" "azurite@$azurite_version"
@@ -215,9 +135,7 @@ install_azurite() {
 
 # Keycloak's build step runs once here, so that each start can skip it.
 install_keycloak() {
-  has java || packages '40 s' default-jre-headless
   [ ! -d "$keycloak" ] || return 0
-  has mvn || packages '30 s' maven
   say "downloading and preparing Keycloak $keycloak_version (about 1 min, 160 MB) in $keycloak"
   local part=$keycloak.part
   rm -rf "$part"
@@ -230,16 +148,19 @@ install_keycloak() {
   mv "$part" "$keycloak"
 }
 
-mkdir -p "$cache"
-# Test processes run side by side and each may find the same thing missing.
-exec 9>"$cache/install.lock"
-flock 9
-[ $# -gt 0 ] || set -- all
-for what in "$@"; do
-  case $what in
-    build | browser | headless | linters | deny | mdbook | gitea | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
-    minio | seaweedfs | azurite | keycloak) "install_$what" 9>&- ;;
-    all) for each in build tools perf etcd haproxy git_servers clouds kafka kafka_archive s3; do "install_$each" 9>&-; done ;;
-    *) die "unknown: $what; known: build browser headless linters deny mdbook gitea etcd kafka s3 clouds sshd https haproxy network tools perf minio seaweedfs azurite keycloak all" ;;
+known="all prerequisites ${test_groups[*]} ${other_groups[*]}"
+required=() steps=()
+for group in "${@:-all}"; do
+  [[ " $known " == *" $group "* ]] || die "unknown: $group; known: $known"
+  case $group in
+    prerequisites) required+=("${test_groups[@]}" browser) steps+=(optional_perf sshd https) ;;
+    all) required+=("${test_groups[@]}") steps+=(optional_perf "${test_groups[@]}" kafka_archive) ;;
+    *) required+=("$group") steps+=("$group") ;;
   esac
+done
+
+provide "${required[@]}" || { report_missing; exit 1; }
+# Each step has its own lock, so that a slow build does not delay the other steps' callers.
+for step in "${steps[@]}"; do
+  if declare -F "install_$step" >/dev/null; then with_lock "$step" "install_$step"; fi
 done

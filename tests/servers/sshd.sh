@@ -38,6 +38,19 @@ SetEnv HOME=$data
 CONFIG
 # Where a server of root confines what it does for strangers.
 [ "$(id -u)" != 0 ] || mkdir -p -m 755 /run/sshd
-libraries=$(dirname "$(find "$git_servers" -name 'libwrap.so.0')")
-export LD_LIBRARY_PATH=$libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
-exec "$git_servers/usr/sbin/sshd" -D -e -f "$data/sshd_config"
+if uses_apt; then
+  sshd=$git_servers/usr/sbin/sshd
+  use_unpacked_libraries "$git_servers"
+  # OpenSSH 9.8 and 10.0 each moved a part of the server into a helper, which sshd runs by its absolute path.
+  for helper in Session Auth; do
+    program=$git_servers/usr/lib/openssh/sshd-${helper,}
+    [ ! -x "$program" ] || echo "Sshd${helper}Path $program" >>"$data/sshd_config"
+  done
+else
+  sshd=$(PATH=$PATH:$extra_path command -v sshd)
+fi
+# From 9.8, sshd blocks an address after failed logins, which tests cause on purpose. Older versions reject the option.
+if "$sshd" -t -f "$data/sshd_config" -o PerSourcePenalties=no 2>/dev/null; then
+  echo 'PerSourcePenalties no' >>"$data/sshd_config"
+fi
+exec "$sshd" -D -e -f "$data/sshd_config"

@@ -18,7 +18,7 @@ prometheus=127.0.0.1:$((base + 1)) alertmanager=127.0.0.1:$((base + 2)) node=127
 otlp=127.0.0.1:$((base + 4)) jaeger=127.0.0.1:$((base + 5)) zipkin=127.0.0.1:$((base + 6))
 faster=${AX_WATCH_FASTER:-1}
 names=(prometheus alertmanager node-exporter collector jaeger)
-unpacked=$cache/prometheus-2 tracing=$cache/jaeger-1.31.0
+unpacked=$cache/prometheus-3-$codename tracing=$cache/jaeger-1.31.0
 packages=(prometheus prometheus-alertmanager prometheus-node-exporter)
 for_pages=(fonts-glyphicons-halflings
   libjs-{bootstrap4,d3,eonasdan-bootstrap-datetimepicker,jquery,jquery-hotkeys,moment,moment-timezone,mustache,popper.js,rickshaw})
@@ -26,15 +26,10 @@ for_pages=(fonts-glyphicons-halflings
 # Unpacked rather than installed, since the packages would also start their services, on every interface.
 install() {
   [ ! -d "$unpacked" ] || return 0
+  uses_apt || die 'cannot download Prometheus without apt; `make watch` needs Debian or Ubuntu, and `make lint` needs promtool and amtool on the PATH'
   say "unpacking ${packages[*]} (35 MB) to $unpacked"
-  rm -rf "$unpacked.part"
-  mkdir -p "$unpacked.part/debs"
-  (cd "$unpacked.part/debs" && apt-get -qq download "${packages[@]}" >/dev/null 2>&1) ||
-    die "cannot download ${packages[*]}; apt-get update may help"
-  (cd "$unpacked.part/debs" && apt-get -qq download "${for_pages[@]}" >/dev/null 2>&1) || say "Prometheus' pages will be plain"
-  for deb in "$unpacked.part"/debs/*.deb; do dpkg-deb -x "$deb" "$unpacked.part"; done
-  rm -r "$unpacked.part/debs"
-  mv "$unpacked.part" "$unpacked"
+  # promtool is a separate package on newer systems.
+  unpack_packages "$unpacked" "${packages[@]}" 'promtool?' "${for_pages[@]/%/?}"
 }
 
 pid_of() { cat "$home/$1.pid" 2>/dev/null || true; }
@@ -106,6 +101,8 @@ up() {
   # shellcheck disable=SC2016 # its variables are its own
   [ -e /usr/share/prometheus/alertmanager/default.tmpl ] ||
     view=(unshare --map-root-user --mount sh -c 'mount --bind "$0" /usr/share && exec "$@"' "$unpacked/usr/share")
+  [ ${#view[@]} = 0 ] || "${view[@]}" true ||
+    die 'Alertmanager needs a user namespace; on Ubuntu, run `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`'
   launch alertmanager "${view[@]}" "$unpacked/usr/bin/prometheus-alertmanager" --config.file="$home/alertmanager.yaml" \
     --storage.path="$home/alertmanager" --web.listen-address="$alertmanager" --cluster.listen-address=
   launch prometheus "$unpacked/usr/bin/prometheus" --config.file="$home/prometheus.yaml" \
