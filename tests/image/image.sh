@@ -9,6 +9,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 ax=$(realpath "${1:-${AX:-target/dist/ax}}")
 source tests/servers/common.sh
+tests/servers/install.sh package
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -21,6 +22,14 @@ services/ax/package/image.sh "$(type -P true)" "$work/first" >/dev/null
 diff -r "$work/first" "$work/second" || fail "two builds differ"
 refusal=$(MAX_MB=1 services/ax/package/image.sh "$(type -P true)" "$work/large" 2>&1) && fail "any size will do"
 [[ $refusal == *'limit is 1 MB'* ]] || fail "$refusal"
+
+# On Debian 13 and Ubuntu 24.04, libc6 diverts the loader. A copy of the package database reproduces that on any system.
+mkdir -p "$work/dpkg/updates"
+ln -s /var/lib/dpkg/{info,status} "$work/dpkg"
+loader=$(ldd "$(type -P true)" | grep -o '/[^ ]*/ld-linux[^ ]*')
+for file in "$loader" "$(realpath "$loader")"; do printf '%s\n' "$file" "$file.usr-is-merged" libc6; done >"$work/dpkg/diversions"
+DPKG_ADMINDIR=$work/dpkg services/ax/package/image.sh "$(type -P true)" "$work/diverted" >/dev/null
+diff -r "$work/first" "$work/diverted" || fail "a diversion of the loader changes the image"
 
 PATH=$PATH:$cache/cosign-3.0.4/bin
 if command -v cosign >/dev/null || from_conda "$cache/cosign-3.0.4" cosign=3.0.4; then

@@ -6,6 +6,7 @@
 set -euo pipefail
 ax=$(realpath "${1:?name the binary to package}")
 cd "$(dirname "$0")/../.."
+tests/servers/install.sh package
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 fail() { echo "package.sh: $*" >&2; exit 1; }

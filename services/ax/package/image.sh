@@ -29,20 +29,28 @@ echo 'ax:x:65532:' >"$files/etc/group"
 echo 'hosts: files dns' >"$files/etc/nsswitch.conf"
 install -m 644 /etc/os-release "$files/etc/os-release"
 
+# Prints the package that contains a file, with its architecture if several can be installed, as in `libc6:amd64`.
+# With a merged /usr, dpkg knows the file under either /lib or /usr/lib. The pattern skips its notes about diversions.
+owning_package() {
+  local file
+  file=$(realpath "$1")
+  { dpkg-query -S "$file" "${file#/usr}" 2>/dev/null || true; } | sed -n 's|^\([^ ,]*\)\(, [^ ]*\)*: /.*|\1|p' | sed -n 1p
+}
+
 # The loader and the libraries, where the loader finds them without a cache.
 mapfile -t libraries < <(ldd "$files/usr/bin/ax" | grep -o '/[^ ]*')
 packages=(ca-certificates)
 for library in "${libraries[@]}"; do
   install -D -m 755 "$library" "$files$library"
-  # Systems differ in whether packages name /lib or /usr/lib; one of them is unknown.
-  package=$({ dpkg-query -S "$library" "/usr$library" 2>/dev/null || true; } | sed -n '1s/:.*//p')
+  package=$(owning_package "$library")
   packages+=("${package:?no package has $library}")
 done
 mapfile -t packages < <(printf '%s\n' "${packages[@]}" | sort -u)
 # What scanners take for the list of installed packages, and their licences.
 for package in "${packages[@]}"; do
-  dpkg-query -s "$package" >"$files/var/lib/dpkg/status.d/$package"
-  install -D -m 644 "/usr/share/doc/$package/copyright" "$files/usr/share/doc/$package/copyright"
+  dpkg-query -s "$package" >"$files/var/lib/dpkg/status.d/${package%:*}"
+  copyright=/usr/share/doc/${package%:*}/copyright
+  install -D -m 644 "$copyright" "$files$copyright"
 done
 
 mkdir -p "$to" "$files/usr/share/doc/automatosx"

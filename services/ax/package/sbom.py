@@ -83,11 +83,11 @@ def debian(packages: list[str]) -> list[Component]:
     system, release = about["ID"], about.get("VERSION_ID", "sid")
     found: list[Component] = [{"type": "operating-system", "name": system, "version": release, "bom-ref": system}]
     for package in packages:
-        form = "${Version} ${Architecture} ${source:Package}"
-        version, architecture, source = run("dpkg-query", "-W", "-f", form, package).split()
+        form = "${Package} ${Version} ${Architecture} ${source:Package}"
+        name, version, architecture, source = run("dpkg-query", "-W", "-f", form, package).split()
         where = f"arch={architecture}&distro={system}-{release}&upstream={source}"
-        purl = f"pkg:deb/{system}/{package}@{quote(version)}?{where}"
-        found.append({"type": "library", "name": package, "version": version, "purl": purl, "bom-ref": purl})
+        purl = f"pkg:deb/{system}/{name}@{quote(version)}?{where}"
+        found.append({"type": "library", "name": name, "version": version, "purl": purl, "bom-ref": purl})
     return found
 
 
