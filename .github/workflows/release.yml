@@ -64,6 +64,9 @@ jobs:
       id-token: write # signatures without a key to keep
       attestations: write # of origin and contents
       artifact-metadata: write # which links them to the image
+    outputs:
+      image: ${{ steps.push.outputs.image }}@${{ steps.push.outputs.image-digest }}
+      chart: ${{ steps.push.outputs.chart }}@${{ steps.push.outputs.chart-digest }}
     env:
       # A private repository can store attestations only with GitHub Enterprise Cloud. There, set the variable ATTEST to true.
       ATTEST: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
@@ -169,6 +172,27 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes package/*
+
+  # A new package can be private even in a public repository. This is a separate job, so that you can change the
+  # visibility and re-run the check without publishing again.
+  check-public:
+    needs: publish
+    if: ${{ !github.event.repository.private }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - name: Pull the manifests of the image and the chart without credentials
+        env:
+          IMAGE: ${{ needs.publish.outputs.image }}
+          CHART: ${{ needs.publish.outputs.chart }}
+        run: |
+          status=0
+          for package in "$IMAGE" "$CHART"; do
+            skopeo inspect --raw --no-creds --retry-times 3 "docker://$package" >/dev/null && continue
+            echo "::error::Cannot pull ${package%@*} anonymously. See docs/getting-started/install.md#make-the-image-and-the-chart-public"
+            status=1
+          done
+          exit "$status"
 
   # Like `build`, this job runs the code of dependencies, so it has no write permissions.
   docs:
