@@ -22,6 +22,7 @@ pub async fn follow(view: ClusterView, grace: Duration) {
     let mut without_ingest_since = None;
     let (mut scanned, mut failures) = (Weak::new(), Vec::new());
     loop {
+        let is_loaded = view.registrations.is_loaded() && view.progress.is_loaded();
         let (now, registrations) = (now_ms(), view.registrations.rows());
         let has_ingest = view.members.rows().values().any(|member| member.role() == Role::Ingest);
         let is_down = view.members.is_loaded() && !has_ingest && !registrations.is_empty();
@@ -51,7 +52,12 @@ pub async fn follow(view: ClusterView, grace: Duration) {
         sources.sort_by_key(|source| (!source.repo.is_empty(), source.since_ms));
         view.sources.stale.store(Arc::new(sources));
         drop((registrations, progress)); // a table copies its rows if they change while held
-        tokio::time::sleep(UPDATE_EVERY).await;
+        // A node that has just started reports stored failures as soon as it has read them.
+        let loading = futures::future::join(view.registrations.loaded(), view.progress.loaded());
+        tokio::select! {
+            () = tokio::time::sleep(UPDATE_EVERY) => {}
+            _ = loading, if !is_loaded => {}
+        }
     }
 }
 
