@@ -3,7 +3,7 @@
 #   tests/cluster/previous.sh [path]    `path` builds nothing
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-commit=ef65ce1 # the newest release in tests/released
+commit=d119193b # the newest release in tests/released
 program=${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx}/ax-$commit
 if [ "${1:-}" != path ] && [ ! -x "$program" ]; then
   work=$(mktemp -d)

@@ -13,9 +13,17 @@ const FIRST: &str = "/api/v1/search?q=acquire_lock";
 /// The admin token of the servers that these tests start.
 pub const ADMIN_TOKEN: &str = "released-admin-token-0123456789";
 
-/// Lists of stored objects. The names in them must survive an upgrade.
-const STORED: [&str; 4] =
-    ["/api/v1/snapshots", "/api/v1/keys", "/api/v1/grants", "/api/v1/plugins"];
+/// Lists of stored objects. The names or IDs in them must survive an upgrade.
+const STORED: [&str; 8] = [
+    "/api/v1/snapshots",
+    "/api/v1/keys",
+    "/api/v1/grants",
+    "/api/v1/plugins",
+    "/api/v1/sets",
+    "/api/v1/saved-searches",
+    "/api/v1/monitors",
+    "/api/v1/scip/uploads?repo=ledger",
+];
 
 /// Other requests that are sent with the admin token.
 const FOR_ADMINS: [&str; 4] =
@@ -72,8 +80,13 @@ pub fn unpack(archive: &Path) -> anyhow::Result<tempfile::TempDir> {
     Ok(folder)
 }
 
-/// Starts a server on the data directory in `archive`, and returns its responses by request.
-pub async fn collect(archive: &Path, requests: &[&str]) -> anyhow::Result<Map<String, Value>> {
+/// Starts a server on the data directory in `archive`, and returns its responses by request. If
+/// `is_stale`, it first waits until searches report the failed repository that the archive contains.
+pub async fn collect(
+    archive: &Path,
+    requests: &[&str],
+    is_stale: bool,
+) -> anyhow::Result<Map<String, Value>> {
     let folder = unpack(archive)?;
     let server = start_server(&folder.path().join("data"), &[]).await?;
     let http = reqwest::Client::builder().no_proxy().timeout(FOUND_WITHIN).build()?;
@@ -81,6 +94,7 @@ pub async fn collect(archive: &Path, requests: &[&str]) -> anyhow::Result<Map<St
     eventually(FOUND_WITHIN, "the first answer", async || {
         let found = ask(&http, base, FIRST).await?;
         ensure!(found["found"].as_array().is_some_and(|found| !found.is_empty()), "{found}");
+        ensure!(!is_stale || reports_stale(&found), "{found}");
         Ok(())
     })
     .await?;
@@ -90,6 +104,11 @@ pub async fn collect(archive: &Path, requests: &[&str]) -> anyhow::Result<Map<St
     }
     server.no_panics()?;
     Ok(answers)
+}
+
+/// Checks whether a recorded response lists stale repositories.
+pub fn reports_stale(response: &Value) -> bool {
+    response["shape"]["summary"]["stale"].is_array()
 }
 
 async fn ask(http: &reqwest::Client, base: &str, request: &str) -> anyhow::Result<Value> {
@@ -106,6 +125,10 @@ async fn ask(http: &reqwest::Client, base: &str, request: &str) -> anyhow::Resul
         got["shape"] = shape(&body);
         if STORED.contains(&request) {
             got["found"] = json!(names(&body));
+        }
+        if let Some(uploads) = body["uploads"].as_array() {
+            let ids = uploads.iter().map(|upload| upload["id"].as_str());
+            got["found"] = json!(ids.collect::<BTreeSet<_>>());
         }
         if let Some(files) = body["files"].as_array().filter(|_| request.contains("/search")) {
             got["found"] = found(files);

@@ -106,7 +106,8 @@ async fn every_data_folder_opens_with_the_same_answers() {
         let then: Map<String, Value> =
             serde_json::from_slice(&fs::read(folder.join("http.json")).unwrap()).unwrap();
         let requests: Vec<&str> = then.keys().map(String::as_str).collect();
-        let gaps = match answers::collect(&folder.join("data.tar.xz"), &requests).await {
+        let is_stale = then.values().any(answers::reports_stale);
+        let gaps = match answers::collect(&folder.join("data.tar.xz"), &requests, is_stale).await {
             Ok(now) => answers::gone(&then, &now),
             Err(error) => vec![format!("the data folder does not open: {error:#}")],
         };

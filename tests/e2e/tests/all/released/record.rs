@@ -43,7 +43,7 @@ async fn record_as(name: &str) -> anyhow::Result<()> {
     let mut tar = Command::new("tar");
     tar.arg("-cJf").arg(&archive).arg("-C").arg(folder.path()).arg("data");
     ensure!(tar.status().context("run tar")?.success(), "the data folder cannot be packed");
-    let answers = answers::collect(&archive, &answers::requests_to_record()).await?;
+    let answers = answers::collect(&archive, &answers::requests_to_record(), false).await?;
     fs::write(release.join("http.json"), serde_json::to_vec_pretty(&answers)?)?;
     fs::write(release.join("cli.json"), serde_json::to_vec_pretty(&commands::offered().await?)?)?;
     fs::write(release.join("routes.json"), serde_json::to_vec_pretty(&routes::offered().await?)?)?;
