@@ -51,7 +51,7 @@ pub mod wait;
 use ax_client::Reply;
 use ax_terminal::out::line;
 use clap::Args;
-use std::process::ExitCode;
+use std::{pin::Pin, process::ExitCode};
 
 /// Server connection options, shared by all client commands.
 #[derive(Debug, Clone, Args)]
@@ -70,6 +70,11 @@ pub struct ServerArgs {
 /// Runs a command to completion on a single-threaded runtime, which is enough for a client and
 /// starts faster.
 pub fn run(command: impl Future<Output = ExitCode>) -> ExitCode {
+    block_on(Box::pin(command))
+}
+
+/// This is not generic, so that the runtime is compiled once for all commands.
+fn block_on(command: Pin<Box<dyn Future<Output = ExitCode> + '_>>) -> ExitCode {
     match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime.block_on(command),
         Err(error) => ax_terminal::out::fail(error),

@@ -39,7 +39,11 @@ impl<'a> Deserializer<'a> for Tolerant<'a> {
         match self.0 {
             Value::Array(items) => visitor.visit_seq(SeqDeserializer::new(items.iter().map(Self))),
             Value::Object(_) => visitor.visit_map(self.entries(None)),
-            scalar => scalar.deserialize_any(visitor),
+            // Delegating to `Value` would compile each visitor again for its maps and arrays.
+            Value::Null => visitor.visit_unit(),
+            Value::Bool(value) => visitor.visit_bool(*value),
+            Value::Number(number) => number.deserialize_any(visitor),
+            Value::String(text) => visitor.visit_borrowed_str(text),
         }
     }
 
@@ -51,19 +55,20 @@ impl<'a> Deserializer<'a> for Tolerant<'a> {
     ) -> Result<V::Value, Error> {
         match self.0 {
             Value::Object(_) => visitor.visit_map(self.entries(Some(fields))),
-            other => other.deserialize_any(visitor),
+            _ => self.deserialize_any(visitor),
         }
     }
 
     fn deserialize_enum<V: Visitor<'a>>(
         self,
-        name: &'static str,
-        variants: &'static [&'static str],
+        _: &'static str,
+        _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
         match self.0 {
             Value::Object(_) => visitor.visit_enum(MapAccessDeserializer::new(self.entries(None))),
-            other => other.deserialize_enum(name, variants, visitor),
+            Value::String(name) => visitor.visit_enum(name.as_str().into_deserializer()),
+            _ => self.deserialize_any(visitor),
         }
     }
 

@@ -1,7 +1,7 @@
 //! A live copy of all records of one type.
 
 use crate::{Cluster, Cursor, Record, cluster::decode, journal::Journal};
-use ax_coordination::{Coordination, CoordinationError, Event, Listing};
+use ax_coordination::{Coordination, CoordinationError, Entry, Event, Listing};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{sync::watch, time::Instant};
@@ -51,13 +51,14 @@ impl<R: Record> Table<R> {
         let (publish, rows) = watch::channel(None);
         let stop = CancellationToken::new();
         let (journal, lost_at) = (Arc::<Mutex<Journal>>::default(), Arc::<LostAt>::default());
-        let (stopped, written, lost) = (stop.clone(), journal.clone(), lost_at.clone());
-        tokio::spawn(async move {
-            tokio::select! {
-                () = stopped.cancelled() => {}
-                () = follow(store, &prefix, publish, &written, &lost) => {}
-            }
-        });
+        spawn_follower(
+            store,
+            prefix,
+            Box::new(publish),
+            journal.clone(),
+            lost_at.clone(),
+            stop.clone(),
+        );
         Self { rows, journal, lost_at, stop: Arc::new(stop.drop_guard()) }
     }
 
@@ -102,16 +103,60 @@ impl<R: Record> Table<R> {
     }
 }
 
+/// Receives the changes of a table. It hides the type of the records, so that the background task
+/// is compiled only once.
+trait RowSink: Send + Sync {
+    fn replace(&self, journal: &Mutex<Journal>, entries: Vec<Entry>);
+    fn apply(&self, journal: &Mutex<Journal>, events: Vec<Event>);
+}
+
+impl<R: Record> RowSink for watch::Sender<Option<Rows<R>>> {
+    fn replace(&self, journal: &Mutex<Journal>, entries: Vec<Entry>) {
+        let mut rows = BTreeMap::new();
+        for entry in entries {
+            set_row::<R>(&mut rows, entry.key, &entry.value);
+        }
+        self.send_if_modified(|known| {
+            let differs = known.as_deref() != Some(&rows);
+            if differs {
+                *known = Some(Arc::new(rows));
+                journal.lock().record_all();
+            }
+            differs
+        });
+    }
+
+    fn apply(&self, journal: &Mutex<Journal>, events: Vec<Event>) {
+        apply(self, journal, events);
+    }
+}
+
+fn spawn_follower(
+    store: Arc<dyn Coordination>,
+    prefix: String,
+    sink: Box<dyn RowSink>,
+    journal: Arc<Mutex<Journal>>,
+    lost_at: Arc<LostAt>,
+    stop: CancellationToken,
+) {
+    tokio::spawn(async move {
+        tokio::select! {
+            () = stop.cancelled() => {}
+            () = follow(store, &prefix, &*sink, &journal, &lost_at) => {}
+        }
+    });
+}
+
 /// Lists the keys, then watches them. Starts over whenever the watch fails.
-async fn follow<R: Record>(
+async fn follow(
     store: Arc<dyn Coordination>,
     prefix: &str,
-    publish: watch::Sender<Option<Rows<R>>>,
+    sink: &dyn RowSink,
     journal: &Mutex<Journal>,
     lost_at: &LostAt,
 ) {
     loop {
-        if let Err(error) = follow_once(&*store, prefix, &publish, journal, lost_at).await {
+        if let Err(error) = follow_once(&*store, prefix, sink, journal, lost_at).await {
             lost_at.lock().get_or_insert_with(Instant::now);
             tracing::debug!(prefix, %error, "restarting the watch");
         }
@@ -119,31 +164,20 @@ async fn follow<R: Record>(
     }
 }
 
-async fn follow_once<R: Record>(
+async fn follow_once(
     store: &dyn Coordination,
     prefix: &str,
-    publish: &watch::Sender<Option<Rows<R>>>,
+    sink: &dyn RowSink,
     journal: &Mutex<Journal>,
     lost_at: &LostAt,
 ) -> Result<(), CoordinationError> {
     let Listing { entries, revision } = store.list(prefix).await?;
-    let mut rows = BTreeMap::new();
-    for entry in entries {
-        set_row::<R>(&mut rows, entry.key, &entry.value);
-    }
-    publish.send_if_modified(|known| {
-        let differs = known.as_deref() != Some(&rows);
-        if differs {
-            *known = Some(Arc::new(rows));
-            journal.lock().record_all();
-        }
-        differs
-    });
+    sink.replace(journal, entries);
     *lost_at.lock() = None;
     let mut changes =
         store.watch(prefix, ax_coordination::Revision(revision.0.saturating_add(1))).await?;
     loop {
-        apply(publish, journal, changes.next().await?);
+        sink.apply(journal, changes.next().await?);
     }
 }
 

@@ -12,8 +12,9 @@ use axum::{
     handler::Handler,
     routing::{MethodRouter, delete, get, post},
 };
+use futures::future::BoxFuture;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
-use std::any::TypeId;
+use std::{any::TypeId, sync::Arc};
 
 /// Generates the schema of a request or response body.
 type Body = fn(&mut SchemaGenerator) -> Schema;
@@ -212,7 +213,7 @@ fn route<
     Arguments,
 >(
     endpoint: Endpoint<Request, Response, N>,
-    handler: impl Handler<Extractors, HttpState> + Returns<Response, Arguments>,
+    handler: impl Handler<Extractors, HttpState, Future = ResponseFuture> + Returns<Response, Arguments>,
 ) -> Operation {
     unchecked_route(endpoint, handler)
 }
@@ -226,8 +227,10 @@ fn unchecked_route<
     Extractors: 'static,
 >(
     endpoint: Endpoint<Request, Response, N>,
-    handler: impl Handler<Extractors, HttpState>,
+    handler: impl Handler<Extractors, HttpState, Future = ResponseFuture>,
 ) -> Operation {
+    let handler =
+        BoxedHandler(Arc::new(move |request, state| handler.clone().call(request, state)));
     let (method, handler) = match endpoint.method {
         Method::Get => ("get", get(handler)),
         Method::Post => ("post", post(handler)),
@@ -248,6 +251,20 @@ fn unchecked_route<
         media: &[JSON],
         response: SchemaGenerator::subschema_for::<Response>,
         scope: Scope::Admin,
+    }
+}
+
+type ResponseFuture = BoxFuture<'static, axum::response::Response>;
+
+/// Hides the type of a handler, so that axum's routing code is compiled once for all operations.
+#[derive(Clone)]
+struct BoxedHandler(Arc<dyn Fn(axum::extract::Request, HttpState) -> ResponseFuture + Send + Sync>);
+
+impl Handler<(), HttpState> for BoxedHandler {
+    type Future = ResponseFuture;
+
+    fn call(self, request: axum::extract::Request, state: HttpState) -> ResponseFuture {
+        self.0(request, state)
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::warm_threads::WarmThreads;
 use ax_model::{Code, CodedError};
 use std::{
+    any::Any,
     panic::{AssertUnwindSafe, catch_unwind},
     time::Duration,
 };
@@ -10,7 +11,7 @@ use thread_priority::{ThreadPriority, ThreadPriorityValue};
 use tokio::{
     runtime::{Handle, RuntimeFlavor},
     sync::{Semaphore, oneshot},
-    task::{JoinError, spawn_blocking},
+    task::{JoinError, JoinHandle, spawn_blocking},
 };
 use tracing::Span;
 
@@ -62,9 +63,16 @@ impl From<Panicked> for CodedError {
 pub fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> impl Future<Output = Result<T, Panicked>> + Send {
+    let task = spawn_erased(Box::new(move || Box::new(work())));
+    async move { Ok(*task.await?.downcast::<T>().expect("`work` returns this type")) }
+}
+
+type AnyResult = Box<dyn Any + Send>;
+
+/// This is not generic, because Tokio's task code would be compiled again for each caller.
+fn spawn_erased(work: Box<dyn FnOnce() -> AnyResult + Send>) -> JoinHandle<AnyResult> {
     let span = Span::current();
-    let task = spawn_blocking(move || span.in_scope(work));
-    async move { Ok(task.await?) }
+    spawn_blocking(move || span.in_scope(work))
 }
 
 /// Like [`blocking`], but for latency-sensitive work that usually takes milliseconds and does not
@@ -120,21 +128,30 @@ pub fn in_background<T: Send + 'static, E: From<Panicked> + Send + 'static>(
     priority: Priority,
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> impl Future<Output = Result<T, E>> + Send {
-    let (span, runtime) = (Span::current(), Handle::current());
     let (done, outcome) = oneshot::channel();
-    let thread = std::thread::Builder::new().name(name.to_owned());
-    let started = thread.spawn(move || {
+    // Sending fails if the caller was cancelled.
+    let started = spawn_thread(name, priority, Box::new(move || drop(done.send(work()))));
+    async move {
+        started.map_err(Panicked::new)?;
+        outcome.await.map_err(|_| Panicked::new("a background thread panicked"))?
+    }
+}
+
+fn spawn_thread(
+    name: &str,
+    priority: Priority,
+    work: Box<dyn FnOnce() + Send>,
+) -> std::io::Result<()> {
+    let (span, runtime) = (Span::current(), Handle::current());
+    std::thread::Builder::new().name(name.to_owned()).spawn(move || {
         let _runtime = runtime.enter();
         let low = ThreadPriorityValue::try_from(priority as u8).map(ThreadPriority::Crossplatform);
         if let Err(error) = low.unwrap_or(ThreadPriority::Min).set_for_current() {
             tracing::warn!(%error, "cannot lower the priority of a background thread");
         }
-        let _ = done.send(span.in_scope(work)); // fails if the caller was cancelled
-    });
-    async move {
-        started.map_err(Panicked::new)?;
-        outcome.await.map_err(|_| Panicked::new("a background thread panicked"))?
-    }
+        span.in_scope(work);
+    })?;
+    Ok(())
 }
 
 #[cfg(test)]

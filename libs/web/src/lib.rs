@@ -70,6 +70,7 @@ use axum::{
     response::Response,
     routing::{MethodRouter, get},
 };
+use futures::future::BoxFuture;
 use layout::{Head, Tab};
 use maud::Markup;
 use std::sync::Arc;
@@ -136,6 +137,16 @@ fn page<F>(tab: Tab, show: fn(Visit) -> F) -> MethodRouter<HttpState>
 where
     F: Future<Output = Result<Response, CodedError>> + Send + 'static,
 {
+    boxed_page(tab, Arc::new(move |visit| Box::pin(show(visit))))
+}
+
+/// A handler's response. Boxing it lets all pages share one compiled copy of the routing code.
+type PageFuture = BoxFuture<'static, Result<Response, CodedError>>;
+
+fn boxed_page(
+    tab: Tab,
+    show: Arc<dyn Fn(Visit) -> PageFuture + Send + Sync>,
+) -> MethodRouter<HttpState> {
     get(move |State(state): State<HttpState>, request: Request| async move {
         let request = request.into_parts().0;
         let call = match CallerContext::of(&state, &request.extensions) {

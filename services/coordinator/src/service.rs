@@ -17,6 +17,7 @@ use ax_coordination::election::{Election, Leadership};
 use ax_model::{Code, Sharding};
 use ax_snapshots::Backups;
 use ax_store::Store;
+use futures::future::BoxFuture;
 use futures::future::try_join_all;
 use std::{path::PathBuf, time::Duration};
 use tokio_util::sync::CancellationToken;
@@ -78,7 +79,16 @@ impl Coordinator {
     }
 
     /// Campaigns and leads repeatedly, until `shutdown`.
-    pub async fn run(self, shutdown: CancellationToken) -> Result<(), CoordinatorError> {
+    ///
+    /// The future is boxed, so that it is compiled here and not in each program that runs it.
+    pub fn run(
+        self,
+        shutdown: CancellationToken,
+    ) -> BoxFuture<'static, Result<(), CoordinatorError>> {
+        Box::pin(self.run_until(shutdown))
+    }
+
+    async fn run_until(self, shutdown: CancellationToken) -> Result<(), CoordinatorError> {
         metrics::gauge!("ax_coordinator_leading").set(0.0);
         metrics::gauge!("ax_coordinator_records_missing").set(0.0); // the next leader recounts
         metrics::gauge!("ax_coordinator_snapshot_failing").set(0.0);

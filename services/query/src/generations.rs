@@ -16,7 +16,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures::FutureExt as _;
-use std::{convert::Infallible, path::PathBuf, sync::Arc, time::Duration};
+use std::{convert::Infallible, ops::Deref, path::PathBuf, sync::Arc, time::Duration};
 use tokio::task::JoinSet;
 use tower::ServiceExt as _;
 
@@ -25,8 +25,11 @@ use tower::ServiceExt as _;
 const HEAR_WITHIN: Duration = Duration::from_millis(500);
 
 /// The generations that are open on this node. Cheap to clone.
+///
+/// The trait object hides the fields of a whole node from the compiler, which would otherwise check
+/// them for `Send` and `Sync` again in each gRPC method.
 #[derive(Clone)]
-pub(crate) struct OpenGenerations(Arc<ArcSwap<Open>>);
+pub(crate) struct OpenGenerations(Arc<dyn Deref<Target = ArcSwap<Open>> + Send + Sync>);
 
 struct Open {
     served: Arc<Serving>,
@@ -44,7 +47,7 @@ impl OpenGenerations {
     /// until it is dropped.
     pub fn open(shared: Shared) -> (Self, impl Future<Output = ()>) {
         let mut keeper = Keeper { shared, open: Vec::new() };
-        let servings = Self(Arc::new(ArcSwap::from_pointee(keeper.update())));
+        let servings = Self(Arc::new(Box::new(ArcSwap::from_pointee(keeper.update()))));
         (servings.clone(), keeper.follow(servings))
     }
 

@@ -31,6 +31,15 @@ pub fn load_with_defaults(
     file: Option<&Path>,
     variables: impl Iterator<Item = (String, OsString)>,
 ) -> Result<Config, CodedError> {
+    load_layers(defaults, file, variables.collect())
+}
+
+/// This is not generic, so that callers do not compile the deserialiser again.
+fn load_layers(
+    defaults: &Config,
+    file: Option<&Path>,
+    variables: Vec<(String, OsString)>,
+) -> Result<Config, CodedError> {
     let mut table = match file {
         Some(path) => read(path)?,
         None => Table::new(),
@@ -172,7 +181,7 @@ pub(super) fn known() -> Table {
 fn to_table(config: &Config) -> Table {
     let mut bytes = toml::ser::Buffer::new();
     let written = config.serialize(toml::Serializer::new(&mut bytes));
-    debug_assert!(written.is_ok(), "the configuration should serialise to TOML");
+    assert!(written.is_ok(), "the configuration should serialise to TOML");
     bytes.to_string().parse().unwrap_or_default()
 }
 

@@ -24,6 +24,7 @@ use std::{
     collections::BTreeMap,
     hash::{DefaultHasher, Hash, Hasher},
     num::NonZeroUsize,
+    ops::Deref,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -45,7 +46,9 @@ pub struct Compiled(pub(crate) Vec<u8>);
 
 /// A component that is ready to be called.
 pub struct Program {
-    prepared: InstancePre<Host>,
+    /// The trait object keeps Wasmtime's many types out of the `Send` checks and drop code of every
+    /// crate that holds a plugin, which shortens their compilation.
+    prepared: Box<dyn Deref<Target = InstancePre<Host>> + Send + Sync>,
     limits: Limits,
 }
 
@@ -132,7 +135,7 @@ impl Program {
             )
         })?;
         component.initialize_copy_on_write_image().map_err(unfit)?;
-        Ok(Self { prepared, limits })
+        Ok(Self { prepared: Box::new(Box::new(prepared)), limits })
     }
 
     /// Returns the per-call limits.

@@ -3,6 +3,7 @@
 
 use super::{Section, widgets::heading};
 use crate::{
+    PageFuture,
     html::{Name, Text, address},
     layout::Head,
     problem, sign_in,
@@ -23,6 +24,7 @@ use axum::{
 };
 use http::{HeaderMap, HeaderValue, header::REFERRER_POLICY, request::Parts};
 use maud::{Markup, html};
+use std::sync::Arc;
 
 /// The description of a form.
 #[derive(Clone, Copy)]
@@ -45,6 +47,13 @@ impl Form {
     where
         F: Future<Output = Result<Response, CodedError>> + Send + 'static,
     {
+        self.boxed_routes(Arc::new(move |call, values| Box::pin(act(call, values))))
+    }
+
+    fn boxed_routes(
+        self,
+        act: Arc<dyn Fn(CallerContext, Params) -> PageFuture + Send + Sync>,
+    ) -> Router<HttpState> {
         let show = move |State(state): State<HttpState>, request: Parts| async move {
             match CallerContext::of(&state, &request.extensions) {
                 Ok(call) => self

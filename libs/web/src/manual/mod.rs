@@ -1,4 +1,4 @@
-//! `/docs`: the manual of this version, rendered from the Markdown that `ax-manual` embeds.
+//! `/docs`: the manual of this version, rendered from the Markdown in the binary.
 //!
 //! These routes need no sign-in, because the manual contains nothing about this installation, and
 //! people read it to learn how to sign in.

@@ -31,6 +31,7 @@ use ax_ingest_git::{
 use ax_model::RepoName;
 use ax_proto::cluster::{IngestProgress, Registration};
 use ax_telemetry::Causes;
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use progress_report::not_shown;
 use std::{
@@ -168,7 +169,13 @@ impl IngestService {
     }
 
     /// Runs until `shutdown`, and returns once all running steps have finished.
-    pub async fn run(mut self, shutdown: CancellationToken) {
+    ///
+    /// The future is boxed, so that it is compiled here and not in each program that runs it.
+    pub fn run(self, shutdown: CancellationToken) -> BoxFuture<'static, ()> {
+        Box::pin(self.run_until(shutdown))
+    }
+
+    async fn run_until(mut self, shutdown: CancellationToken) {
         let mut filters = self.filters.clone();
         let known = async { filters.wait_for(Option::is_some).await.ok()?.clone() };
         let Some(Some(filter)) = shutdown.run_until_cancelled(known).await else { return };
