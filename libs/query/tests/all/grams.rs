@@ -211,7 +211,8 @@ proptest! {
         prop_assume!(!sample.regex.is_empty());
         let case = if sensitive { "yes" } else { "no" };
         let query = format!("/(?:{})/ case:{case}", sample.regex);
-        let Ok(query) = parse(&query, &Limits::default()) else { return Ok(()) };
+        // A few samples exceed a limit. Proptest fails if it has to reject more than a tenth of them.
+        let query = parse(&query, &Limits::default()).map_err(|error| TestCaseError::reject(error.to_string()))?;
         let Expr::Atom(Atom::Text { pattern, .. }) = query.expr else { unreachable!() };
         let limits = match small {
             true => GramLimits { max_class: 3, max_strings: 4, max_string_bytes: 24, max_grams: 6 },

@@ -139,24 +139,37 @@ async fn a_node_without_a_cache_searches_each_time() {
     }
 }
 
-/// Three milliseconds are too short for these bytes, so the search fails or ends early. Neither result may be
-/// cached.
-#[tokio::test(flavor = "multi_thread")]
-async fn what_ended_at_the_deadline_is_not_kept() {
-    let corpus = Corpus::new();
+/// Returns a node on which `query` has missed a deadline three times. The text doubles until that
+/// happens, so the speed of the machine does not matter.
+async fn node_after_missed_deadlines(query: &str) -> (Corpus, QueryNode) {
     let line = "some words that a regex has to be run over, one after another 0123456789\n";
-    let large = line.repeat((16 << 20) / line.len());
-    corpus.write(0, &[("r", "large.txt", &large), ("r", "small.txt", "aqz\n")]).await;
-    // A refresh would reopen the large segment once it is fully loaded, which empties the cache.
-    let mut config = corpus.config("solo");
-    config.poll = std::time::Duration::from_secs(3600);
-    let node = corpus.start(config).await;
-    let hard = "q=/[a-z]q[a-z]|[0-9]z/";
-    for _ in 0..3 {
-        let hurried = ask(&node, &format!("{hard}&timeout=3ms")).await;
-        let is_whole = hurried["summary"]["partial"] == false;
-        assert!(!is_whole, "the machine is too fast for this test: {hurried}");
+    let large = line.repeat((8 << 20) / line.len());
+    'sizes: for num_files in (0..8).map(|power| 1 << power) {
+        let corpus = Corpus::new();
+        for number in 0..num_files {
+            corpus.write(0, &[("r", &format!("{number}.txt"), &format!("{large}{number}"))]).await;
+        }
+        corpus.write(0, &[("r", "small.txt", "aqz\n")]).await;
+        // A refresh would reopen a large segment once it is fully loaded, which empties the cache.
+        let mut config = corpus.config("solo");
+        config.poll = std::time::Duration::from_secs(3600);
+        let node = corpus.start(config).await;
+        for _ in 0..3 {
+            let hurried = ask(&node, &format!("{query}&timeout=3ms")).await;
+            if hurried["summary"]["partial"] == false {
+                assert!(!cached(&hurried)[0], "{hurried}");
+                continue 'sizes;
+            }
+        }
+        return (corpus, node);
     }
+    panic!("the deadline of 3 ms did not stop a scan of a gigabyte");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn search_that_missed_its_deadline_is_not_cached() {
+    let hard = "q=/[a-z]q[a-z]|[0-9]z/";
+    let (_corpus, node) = node_after_missed_deadlines(hard).await;
     let whole = ask(&node, &format!("{hard}&timeout=300s")).await;
     assert_eq!(files_of(&whole), ["r:small.txt"]);
     assert_eq!(whole["summary"]["partial"], false);

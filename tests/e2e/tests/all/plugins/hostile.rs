@@ -1,7 +1,6 @@
-//! Fifty hostile plugins in a server, while others search. With `AX_SEARCHES=2000 … --nocapture` it measures what that
-//! costs these.
+//! Searches on a server that has fifty hostile plugins installed.
 
-use super::{Person, guests, shop};
+use super::{Person, Shop, guests, paths, shop};
 use ax_e2e::{Api, probe::Probe};
 use ax_plugins::World;
 use reqwest::Method;
@@ -32,14 +31,19 @@ async fn run_each(api: &Api, commands: &[&str], statuses: &[u16]) {
     }
 }
 
-/// [`p99`] while another client calls commands without a pause.
-async fn p99_beside(api: &Api, num: usize, commands: &[&str], statuses: &[u16]) -> [Duration; 2] {
+/// Runs `searches` while another client calls commands without a pause.
+async fn during_commands<T>(
+    api: &Api,
+    commands: &[&str],
+    statuses: &[u16],
+    searches: impl Future<Output = T>,
+) -> T {
     let run_all = async {
         loop {
             run_each(api, commands, statuses).await
         }
     };
-    tokio::select! { times = p99(api, num) => times, () = run_all => unreachable!() }
+    tokio::select! { result = searches => result, () = run_all => unreachable!() }
 }
 
 /// Installs all that a server takes, and returns the names of the commands among them.
@@ -62,10 +66,7 @@ async fn install_all(ann: &Person) -> Vec<&'static str> {
     commands
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn fifty_hostile_plugins_fail_no_search() {
-    let num =
-        std::env::var_os("AX_SEARCHES").map_or(20, |it| it.to_str().unwrap().parse().unwrap());
+async fn shop_with_300_files() -> (Shop, Person) {
     let files: Vec<_> =
         (0..300).map(|it| (format!("{it}.txt"), format!("needle {it}\n").repeat(20))).collect();
     let files: Vec<_> =
@@ -73,26 +74,63 @@ async fn fifty_hostile_plugins_fail_no_search() {
     let (shop, ann) =
         shop(&files, &[("AX_PLUGINS__CALL_MS", "100"), ("AX_PLUGINS__RANKER_MS", "5")]).await;
     ann.api.wait_for_count("needle", 300, super::WITHIN).await.unwrap();
-    let alone = p99(&ann.api, num).await;
-    let without = p99_beside(&ann.api, num, &["none"], &[404]).await;
+    (shop, ann)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn fifty_hostile_plugins_fail_no_search() {
+    let (shop, ann) = shop_with_300_files().await;
+    let search = async |query| ann.api.search(query, &[("cache", "false")]).await.unwrap();
+    let before = search(QUERIES[0]).await;
+    run_each(&ann.api, &["none"], &[404]).await;
     let probe = Probe::start(&ann.api, "needle", 300);
     let commands = install_all(&ann).await;
     run_each(&ann.api, &commands, &[502, 503]).await;
     ann.finds("content:text", "").await;
     probe.check().unwrap();
     drop(probe);
-    let first = p99_beside(&ann.api, num, &commands, &[502, 503]).await;
-    let then = p99_beside(&ann.api, num, &commands, &[502, 503]).await;
+
+    during_commands(&ann.api, &commands, &[502, 503], async {
+        for _ in 0..20 {
+            let (sorted, ranked) = (search(QUERIES[0]).await, search(QUERIES[1]).await);
+            assert_eq!(paths(&sorted), paths(&before));
+            for response in [sorted, ranked] {
+                assert_eq!(paths(&response).len(), 50);
+                assert_eq!(response["summary"]["partial"], false, "{}", response["summary"]);
+            }
+        }
+    })
+    .await;
+    // Without these failures, the searches above would not have been exposed to a hostile plugin.
+    let (_, metrics) = ann.api.get_text("/metrics", &[]).await.unwrap();
+    for name in commands.iter().chain(&["loops-in-a-ranker"]) {
+        let series = format!("ax_plugin_failures_total{{plugin=\"{name}\"");
+        let has_failed = |line: &str| line.starts_with(&series) && !line.ends_with(" 0");
+        assert!(metrics.lines().any(has_failed), "no failure of {name}:\n{metrics}");
+    }
+    shop.server.no_panics().unwrap();
+    let log = shop.server.log().unwrap();
+    assert!(log.lines().filter(|line| line.contains("floods-the-log")).count() < 1000);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "benchmark: prints search latencies"]
+async fn benchmark_searches_during_hostile_calls() {
+    let num = std::env::var_os("AX_SEARCHES")
+        .map_or(1000, |text| text.to_str().unwrap().parse().unwrap());
+    let (_shop, ann) = shop_with_300_files().await;
+    let api = &ann.api;
+    let alone = p99(api, num).await;
+    let without = during_commands(api, &["none"], &[404], p99(api, num)).await;
+    let commands = install_all(&ann).await;
+    run_each(api, &commands, &[502, 503]).await;
+    let first = during_commands(api, &commands, &[502, 503], p99(api, num)).await;
+    let then = during_commands(api, &commands, &[502, 503], p99(api, num)).await;
     for (turn, query) in QUERIES.iter().enumerate() {
-        let [alone, without, first, then] = [alone, without, first, then].map(|it| it[turn]);
+        let [alone, without, first, then] = [alone, without, first, then].map(|times| times[turn]);
         println!(
-            "p99 of `{query}`: {alone:.2?} alone; beside a client that calls commands {without:.2?} without \
+            "p99 of `{query}`: {alone:.2?} alone; while a client calls commands, {without:.2?} without \
              plugins, {first:.2?} with them, then {then:.2?}"
         );
     }
-    shop.server.no_panics().unwrap();
-    assert!(
-        shop.server.log().unwrap().lines().filter(|it| it.contains("floods-the-log")).count()
-            < 1000
-    );
 }
