@@ -1,11 +1,10 @@
 // A real server and a real browser.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, openSync, rmSync } from "node:fs";
+import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
-import axe from "axe-core";
 import { chromium } from "playwright-core";
 
 export const folder = mkdtempSync(`${tmpdir()}/ax-browser-`);
@@ -82,15 +81,23 @@ export function serveOwn() {
   return serve({ automatosx: `${folder}/own` });
 }
 
-export const chromiumPath = () => process.env.CHROMIUM ?? execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
+const findProgram = (...names) => execFileSync("sh", ["-c", names.map((name) => `command -v ${name}`).join(" || ")], { encoding: "utf8" }).trim();
 
+export const chromiumPath = (...preferred) => process.env.CHROMIUM ?? findProgram(...preferred, "chromium", "chromium-browser");
+
+/** Prefers the headless shell. Without a graphics card, the full browser spends as much time on its toolbars as on a page. */
 export function launch(args = []) {
-  return chromium.launch({ executablePath: chromiumPath(), args: ["--disable-gpu", "--disable-quic", ...args] });
+  return chromium.launch({ executablePath: chromiumPath("chromium-headless-shell"), args: ["--disable-gpu", "--disable-quic", ...args] });
 }
+
+const AXE_SOURCE = readFileSync(new URL("node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
 
 /** Runs axe on the page, and returns one line for each rule that it violates. */
 export async function violations(page) {
-  await page.evaluate(axe.source);
-  const results = await page.evaluate(() => window.axe.run({ preload: false, rules: { "target-size": { enabled: true } } }));
-  return results.violations.map((it) => `${it.id}: ${it.nodes[0].html}`);
+  await page.evaluate(AXE_SOURCE);
+  // Describing and transferring the elements that pass would take longer than the checks.
+  return page.evaluate(async () => {
+    const results = await window.axe.run({ preload: false, resultTypes: ["violations"], rules: { "target-size": { enabled: true } } });
+    return results.violations.map((rule) => `${rule.id}: ${rule.nodes[0].html}`);
+  });
 }

@@ -58,7 +58,7 @@ install_s3() {
   rm -rf "$part"
   mkdir -p "$part"
   # To save CPU time, the compiler omits debug information, does not inline, and collects its garbage less often.
-  if ! GOGC=400 GOFLAGS=-mod=mod GOBIN=$part nice go install -gcflags='all=-dwarf=false -l' -ldflags='-s -w' \
+  if ! GOGC=400 GOFLAGS=-mod=mod GOBIN=$part go install -gcflags='all=-dwarf=false -l' -ldflags='-s -w' \
     "github.com/versity/versitygw/cmd/versitygw@$versitygw_version" >"$part/log" 2>&1; then
     tail -n 20 "$part/log" >&2
     die "versitygw did not build; it needs Go $versitygw_go or newer, here is $(go version)"
@@ -133,6 +133,11 @@ install_azurite() {
   mv "$azurite.part" "$azurite"
 }
 
+# The browser tests are quicker with the headless shell, but also work with the full Chromium.
+install_optional_headless() {
+  [ -n "${CHROMIUM:-}" ] || provide headless || true
+}
+
 # Keycloak's build step runs once here, so that each start can skip it.
 install_keycloak() {
   [ ! -d "$keycloak" ] || return 0
@@ -153,7 +158,7 @@ required=() steps=()
 for group in "${@:-all}"; do
   [[ " $known " == *" $group "* ]] || die "unknown: $group; known: $known"
   case $group in
-    prerequisites) required+=("${test_groups[@]}" browser) steps+=(optional_perf sshd https) ;;
+    prerequisites) required+=("${test_groups[@]}" browser) steps+=(optional_perf optional_headless sshd https) ;;
     all) required+=("${test_groups[@]}") steps+=(optional_perf "${test_groups[@]}" kafka_archive) ;;
     *) required+=("$group") steps+=("$group") ;;
   esac

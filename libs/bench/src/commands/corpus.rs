@@ -126,7 +126,7 @@ mod tests {
         assert_ne!(drawn, words(folder.path(), 20, 8).unwrap());
         assert!(drawn.iter().all(|word| word.starts_with("word_")), "{drawn:?}");
         assert_eq!(drawn.iter().collect::<BTreeSet<_>>().len(), 20);
-        let error = words(folder.path(), 5_000, 7).unwrap_err();
+        let error = words(folder.path(), 201, 7).unwrap_err();
         assert!(error.to_string().contains("only"), "{error}");
     }
 }

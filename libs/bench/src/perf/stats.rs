@@ -82,22 +82,21 @@ impl Blocks {
     fn weighted(&self, weights: &[u64], qs: &[f64]) -> Vec<f64> {
         let total: u64 =
             self.counts.iter().zip(weights).map(|(count, weight)| count * weight).sum();
-        let mut found = Vec::with_capacity(qs.len());
-        let mut seen = 0;
-        for &(value, block) in &self.sorted {
-            seen += weights[block as usize];
-            while found.len() < qs.len()
-                && seen as f64 >= qs[found.len()] * total as f64
-                && seen > 0
-            {
-                found.push(value as f64);
+        let sorted = self.sorted.as_slice();
+        let (mut seen, mut next) = (0, 0);
+        let quantile = |q: &f64| {
+            let rank = ((q * total as f64).ceil() as u64).max(1);
+            if rank > total {
+                return f64::NAN;
             }
-            if found.len() == qs.len() {
-                break;
+            // This loop makes no calls, so it is also fast in a build without optimisation.
+            while seen < rank {
+                seen += weights[sorted[next].1 as usize];
+                next += 1;
             }
-        }
-        found.resize(qs.len(), f64::NAN);
-        found
+            sorted[next - 1].0 as f64
+        };
+        qs.iter().map(quantile).collect()
     }
 
     /// Resamples the blocks with replacement. Returns how many times each block was picked.

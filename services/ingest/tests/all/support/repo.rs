@@ -2,8 +2,10 @@
 
 use super::Shown;
 use std::{
+    collections::HashMap,
     path::{Path, PathBuf},
     process::Command,
+    sync::Mutex,
 };
 use tempfile::TempDir;
 
@@ -28,26 +30,28 @@ pub fn git_in(dir: &Path, args: &[&str]) -> Vec<u8> {
 
 pub struct Repo {
     dir: TempDir,
+    /// Tests compare the same blobs after each step, and starting git takes longer than the step.
+    blobs: Mutex<HashMap<String, Vec<u8>>>,
 }
 
 impl Repo {
     /// An empty repository whose HEAD is `main`.
     pub fn new() -> Self {
-        let repo = Self { dir: tempfile::tempdir().unwrap() };
+        let repo = Self { dir: tempfile::tempdir().unwrap(), blobs: Mutex::default() };
         repo.git(&["init", "-q", "-b", "main"]);
         repo
     }
 
     /// An empty repository with SHA-256 object ids.
     pub fn of_sha256() -> Self {
-        let repo = Self { dir: tempfile::tempdir().unwrap() };
+        let repo = Self { dir: tempfile::tempdir().unwrap(), blobs: Mutex::default() };
         repo.git(&["init", "-q", "-b", "main", "--object-format=sha256"]);
         repo
     }
 
     /// An empty repository in the reftable format. Needs git 2.45 or newer.
     pub fn with_reftable() -> Self {
-        let repo = Self { dir: tempfile::tempdir().unwrap() };
+        let repo = Self { dir: tempfile::tempdir().unwrap(), blobs: Mutex::default() };
         repo.git(&["init", "-q", "-b", "main", "--ref-format=reftable"]);
         repo
     }
@@ -74,7 +78,8 @@ impl Repo {
     }
 
     pub fn blob(&self, id: &str) -> Vec<u8> {
-        git_in(self.path(), &["cat-file", "blob", id])
+        let read = || git_in(self.path(), &["cat-file", "blob", id]);
+        self.blobs.lock().unwrap().entry(id.to_owned()).or_insert_with(read).clone()
     }
 
     pub fn branches(&self) -> Vec<String> {
