@@ -23,7 +23,7 @@ DIST_ENV := $(if $(filter aarch64,$(shell uname -m)),JEMALLOC_SYS_WITH_LG_PAGE=1
 SECONDS ?= 60
 # Number of seeds for `make simulate`. The binary is built together with its test, so that they share dependencies.
 SEEDS ?= 100
-SIMULATE := cargo build --workspace --test simulation && $(TARGET)/debug/simulate
+SIMULATE := tools/cargo.sh test --workspace --test simulation --no-run && $(TARGET)/debug/simulate
 # DAMAGE=1 selects the scenario in which the bucket loses data and disks fill up.
 SCENARIO_FLAG := $(if $(DAMAGE),--damage)
 # RELEASE=1 optimises the simulator, and shares dependencies with `make dist`.
@@ -33,7 +33,7 @@ endif
 PLANTED := tests/planted/build.sh $(if $(RELEASE),--release) && $(TARGET)/planted/simulate
 
 .DEFAULT_GOAL := help
-.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint reference docs deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-terraform test-rights test-integrations watch watch-down pictures lighthouse bench bench-server bench-scale bench-navigation bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint clippy lint-files reference docs deny installable deployable guides test-plugins packaging-tools image package reproducible test-kubernetes test-alerts test-terraform test-rights test-integrations watch watch-down pictures lighthouse bench bench-server bench-scale bench-navigation bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -50,7 +50,7 @@ build: ## Build ax for everyday use: target/release/ax
 # The linker would strip the debug information (Cargo.toml). Here it goes into a separate file, which debuggers and
 # backtraces find by the link in the binary. If the binary already has the link, cargo did not rebuild it.
 dist: ## Build ax for distribution and benchmarks, fully optimised: target/dist/ax, with ax.debug
-	@tests/servers/install.sh build
+	@tests/servers/install.sh build dist
 	$(DIST_ENV) cargo --config 'build.rustc-wrapper="services/ax/package/rustc.sh"' \
 	  rustc --locked --profile dist -p ax --bin ax -- -C strip=none
 	@if ! readelf --sections --wide $(DIST) | grep -q '\.gnu_debuglink'; then \
@@ -63,12 +63,11 @@ build-budget: ## Measure a first `make run` and a rebuild of the last commit aga
 run: build ## Index and serve real repositories locally: REPOS="PATH|URL ..."
 	@$(AX) serve --listen $(LISTEN) --data $(DATA) $(foreach repo,$(REPOS),--repo $(repo))
 
-test: install ## Run every test, against real Kafka, etcd and S3 servers that the tests start and stop
-	tests/run.sh
+test: ## Test every feature, with real Kafka, etcd and S3 servers and Chromium: ARGS=--help lists the options
+	@tests/run.sh $(ARGS)
 
-check: precheck ## Check formatting, lints, unit tests and repository conventions
-	tools/cargo.sh clippy --workspace --all-targets -- -D warnings
-	cargo test --workspace --lib --bins --test tidy
+check: precheck clippy ## Check formatting, lints, unit tests and repository conventions
+	@tests/run.sh :unit tidy
 
 release-check: install $(if $(AX_BIN),,dist) ## Run the slow checks; CHECKS="fuzz image ..." selects a subset, AX_BIN sets the binary
 	@$(if $(AX_BIN),AX_BIN=$(AX_BIN),AX_BIN=$(DIST) MAX_MB=$(MAX_MB)) tests/release_check.sh $(CHECKS)
@@ -88,9 +87,13 @@ planted: ## Plant each bug, or BUG=NAME, and print the first simulation seed tha
 faults: $(if $(AX_BIN),,build) ## Inject faults into real processes and check every response (needs root): FAULTS=100 SEED=1
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/cluster/faults.sh "$(FAULTS)" "$(SEED)"
 
-lint: precheck deny ## Check formatting, lints, documentation, licences, alerts and dashboards
-	tools/cargo.sh clippy --workspace --all-targets -- -D warnings
-	RUSTDOCFLAGS='-D warnings' cargo doc --workspace --no-deps
+lint: lint-files clippy ## Run all lints
+
+clippy: ## Lint all Rust code; shares its compilation with `make test`
+	@tests/servers/install.sh build
+	tools/clippy.sh
+
+lint-files: precheck deny ## Check formatting, scripts, licences, alerts and dashboards
 	tests/watch/check.sh
 	python3 tests/kubernetes/settings.py docs/reference/configuration.md helm/automatosx/values.schema.json
 	tools/helm_reference.py --check
@@ -98,7 +101,7 @@ lint: precheck deny ## Check formatting, lints, documentation, licences, alerts 
 reference: ## Regenerate the CLI, HTTP API and Helm chart pages in docs/reference
 	@tests/servers/install.sh build
 	tools/helm_reference.py
-	AX_UPDATE_DOCS=1 cargo test --workspace --bin ax --test all reference_is_current
+	AX_UPDATE_DOCS=1 tools/cargo.sh test --workspace --bin ax --test all reference_is_current
 
 docs: ## Build the manual as a static site: target/site. RUSTDOC_SKIP=1 leaves out the Rust SDK
 	tools/docs/build.sh $(TARGET)/site
@@ -129,10 +132,13 @@ deployable: $(if $(AX_BIN),,build) ## Check the chart, Terraform modules, alerts
 	tests/watch/check.sh
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/release_check.sh chart terraform packages image
 
-image: dist ## Build the container image and its SBOM: target/package
+packaging-tools:
+	@tests/servers/install.sh package
+
+image: packaging-tools dist ## Build the container image and its SBOM: target/package
 	MAX_MB=$(MAX_MB) services/ax/package/image.sh $(DIST) $(TARGET)/package
 
-package: dist ## Build a Debian package and a tarball: target/package
+package: packaging-tools dist ## Build a Debian package and a tarball: target/package
 	services/ax/package/package.sh $(DIST) $(TARGET)/package
 
 reproducible: ## Build the last commit twice from scratch, and compare the images and packages

@@ -7,9 +7,12 @@
 # `skipped:`. The script then reports that check as skipped, and exits with 3 unless another check has failed.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
-all=(fuzz planted install image packages docs guides tutorials terraform chart kubernetes rollout)
+all=(repetitions rustdoc fuzz planted install image packages docs guides tutorials terraform chart kubernetes rollout)
 [ $# -gt 0 ] || set -- "${all[@]}"
 
+# The tests expect their own build of ax. SEED selects other cases for the simulation and the property tests.
+check_repetitions() { env -u AX_BIN tests/run.sh --full --seed "${SEED:-1}"; }
+check_rustdoc() { RUSTDOCFLAGS='-D warnings' tools/cargo.sh doc --locked --workspace --no-deps; }
 check_fuzz() { CI=true tests/fuzz/fuzz.sh "${FUZZ_SECONDS:-60}"; }
 check_install() { tests/cargo_install.sh; }
 check_image() { tests/image/image.sh "$AX_BIN"; }

@@ -5,7 +5,7 @@
 #   tests/run_ignored.sh TEST_PROGRAM FULL_TEST_NAME
 set -euo pipefail
 cd "$(dirname "$0")/.."
-command=(cargo test --workspace --test "$1" -- --ignored --exact "$2")
+command=(tools/cargo.sh test --workspace --test "$1" -- --ignored --exact "$2")
 listed=$("${command[@]}" --list)
 grep -qxF "$2: test" <<<"$listed" || { echo "there is no ignored test named $2 in the test program $1" >&2; exit 1; }
 "${command[@]}"

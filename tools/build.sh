@@ -53,7 +53,7 @@ clear_status() { [ ! -t 2 ] || printf '\r\e[K' >&2; }
 follow_cargo() {
   local progress=0 first_progress=0 shown_at=0 crates='' step finish_at line='' part status started=''
   local bar='^ *Building \[.*\] +([0-9]+)/([0-9]+)(: (.*[^ ]))? *$'
-  local routine='^ *(Compiling|Download(ing|ed)|Updating|Fetch|Building|Finished) |^ +$'
+  local routine='^ *(Compiling|Download(ing|ed)|Updating|Fetch|Building|Finished|Timing) |^ +$'
   while :; do
     status=0
     IFS= read -r -t 1 part || status=$?
@@ -84,5 +84,5 @@ if [ ! -e "${CARGO_TARGET_DIR:-target}/release/ax" ]; then
   echo "Building ax on $(nproc) cores. The first build compiles every dependency; later builds reuse them." >&2
 fi
 CARGO_TERM_COLOR=never CARGO_TERM_PROGRESS_WHEN=always CARGO_TERM_PROGRESS_WIDTH=160 \
-  tools/cargo.sh build --locked --release -p ax 2>&1 | stdbuf -oL tr '\r' '\n' | follow_cargo
+  tools/cargo.sh build --locked --release --config tools/everyday.toml --timings -p ax 2>&1 | stdbuf -oL tr '\r' '\n' | follow_cargo
 if ((SECONDS > 5)); then echo "Built ${CARGO_TARGET_DIR:-target}/release/ax in $((SECONDS / 60)) min $((SECONDS % 60)) s." >&2; fi

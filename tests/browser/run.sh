@@ -11,11 +11,15 @@ AX_BIN=$(realpath -m "${AX_BIN:-${CARGO_TARGET_DIR:-target}/debug/ax}")
 export AX_BIN PATH=$PWD/tests/browser/node_modules/.bin:$PATH
 tests/servers/install.sh browser
 npm=(npm --prefix tests/browser --silent --no-audit --no-fund)
-[ tests/browser/node_modules -nt tests/browser/package-lock.json ] || "${npm[@]}" ci
+# The lints and the tests can start at the same time.
+{
+  flock 9
+  [ tests/browser/node_modules -nt tests/browser/package-lock.json ] || "${npm[@]}" ci
+} 9<tests/browser/package.json
 case ${1:-test} in
   test)
     tests/servers/install.sh haproxy
-    node --test --test-reporter=spec --test-concurrency=1 "${@:2}" tests/browser/*.test.js
+    node --test --test-reporter="${REPORTER:-spec}" --test-concurrency=1 "${@:2}" tests/browser/*.test.js
     ;;
   lint) tsc -p tests/browser && oxlint --deny-warnings extension libs/web/assets tests/browser/*.js tools/docs/theme ;;
   site) node tests/browser/site.js "${@:2}" ;;

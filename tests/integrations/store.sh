@@ -51,6 +51,6 @@ stop_ax
 need cargo
 cd "$root"
 TEST_STORE_URL=$url TEST_STORE_ENDPOINT=$endpoint TEST_STORE_USER=$user TEST_STORE_SECRET=$secret \
-  cargo test --workspace --test all -- --ignored contract::external:: | tee "$work/tests.txt"
+  tools/cargo.sh test --workspace --test all -- --ignored contract::external:: | tee "$work/tests.txt"
 # Cargo succeeds when a filter matches no test.
 grep -q '^test result: ok\. [1-9]' "$work/tests.txt" || die 'no contract test ran'

@@ -7,6 +7,7 @@ mod duration;
 mod quantity;
 pub mod sse;
 pub mod time;
+pub mod version;
 
 pub use backoff::Backoff;
 pub use duration::{format_age, has_unit, parse_duration, parse_timeout};

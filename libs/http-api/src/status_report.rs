@@ -90,7 +90,7 @@ impl Status {
         StatusBody {
             node: NodeBody {
                 id: self.node_id.clone(),
-                version: env!("CARGO_PKG_VERSION").to_owned(),
+                version: ax_common::version::current().to_owned(),
                 ready: why_not.is_none(),
                 why_not: why_not.map(|fault| fault.message).unwrap_or_default(),
             },

@@ -2,12 +2,17 @@
 //! lists the contents of `docs/`, and [`page`] returns the Markdown of one page. Rendering is left
 //! to the web UI and the CLI.
 //!
-//! Every edit of the manual recompiles this crate and its dependents, so keep the dependents few.
+//! The binary embeds the files and passes them to [`install`], so editing a page recompiles no
+//! library. With the `test-support` feature, a program that installs nothing reads the checkout.
 
 #![forbid(unsafe_code)]
 
+mod checkout;
 mod navigation;
 
+use std::sync::OnceLock;
+
+pub use checkout::source_paths;
 pub use navigation::{Entry, anchor, contents, find};
 
 /// A page, picture or other file of the manual.
@@ -20,16 +25,23 @@ pub struct File {
     pub bytes: &'static [u8],
 }
 
-static FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
+static FILES: OnceLock<&[File]> = OnceLock::new();
 
-/// Returns all files, sorted by path.
+/// Sets the manual of this process. `files` must be sorted by path. Only the first call has an effect.
+pub fn install(files: &'static [File]) {
+    FILES.get_or_init(|| files);
+}
+
+/// Returns all files, sorted by path. There are none before [`install`].
 pub fn files() -> &'static [File] {
-    FILES
+    #[cfg(any(test, feature = "test-support"))]
+    FILES.get_or_init(checkout::read);
+    FILES.get().copied().unwrap_or_default()
 }
 
 /// Returns the file at `path`, which is relative to `docs/`.
 pub fn file(path: &str) -> Option<&'static File> {
-    FILES.get(FILES.binary_search_by(|file| file.path.cmp(path)).ok()?)
+    files().get(files().binary_search_by(|file| file.path.cmp(path)).ok()?)
 }
 
 /// Returns the Markdown of the page at `path`, such as `errors.md`. Other kinds of file are not pages.

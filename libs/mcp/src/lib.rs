@@ -20,10 +20,10 @@ mod scope;
 mod search_code;
 mod search_history;
 
-use async_trait::async_trait;
 use ax_access::Scope;
 use ax_llm::ToolSpec;
 use ax_model::{Code, CodedError};
+pub use ax_query_node_http::ask::ToolFuture;
 use ax_query_node_http::{CallerContext, HttpState, ask::Toolbox, require_scope};
 use axum::{
     Router,
@@ -77,16 +77,15 @@ static TOOLS: LazyLock<[Tool; 12]> = LazyLock::new(|| {
 });
 
 /// Executes tool calls, either on this node or by forwarding them to a node.
-#[async_trait]
 pub trait Tools: Send + Sync + 'static {
     /// Calls a tool, and returns the result or error text for the agent. Over HTTP, `of_request`
     /// holds the request extensions that identify the caller.
-    async fn call(
-        &self,
-        name: &str,
+    fn call<'a>(
+        &'a self,
+        name: &'a str,
         arguments: Value,
-        of_request: &Extensions,
-    ) -> Result<String, String>;
+        of_request: &'a Extensions,
+    ) -> ToolFuture<'a>;
 }
 
 /// The MCP server, independent of the transport.
@@ -155,23 +154,23 @@ impl ServerHandler for Server {
     }
 }
 
-#[async_trait]
 impl Tools for HttpState {
-    async fn call(
-        &self,
-        name: &str,
+    fn call<'a>(
+        &'a self,
+        name: &'a str,
         arguments: Value,
-        of_request: &Extensions,
-    ) -> Result<String, String> {
-        let state = &CallerContext::of(self, of_request).map_err(|fault| told(&fault))?;
-        ReadOnlyTools.call(state, name, arguments).await
+        of_request: &'a Extensions,
+    ) -> ToolFuture<'a> {
+        Box::pin(async move {
+            let state = &CallerContext::of(self, of_request).map_err(|fault| told(&fault))?;
+            ReadOnlyTools.call(state, name, arguments).await
+        })
     }
 }
 
 /// The tools themselves, which both MCP clients and the chat model call.
 pub struct ReadOnlyTools;
 
-#[async_trait]
 impl Toolbox for ReadOnlyTools {
     fn specs(&self) -> Vec<ToolSpec> {
         let spec = |tool: &Tool| ToolSpec {
@@ -182,28 +181,30 @@ impl Toolbox for ReadOnlyTools {
         TOOLS.iter().map(spec).collect()
     }
 
-    async fn call(
-        &self,
-        state: &CallerContext,
-        name: &str,
+    fn call<'a>(
+        &'a self,
+        state: &'a CallerContext,
+        name: &'a str,
         arguments: Value,
-    ) -> Result<String, String> {
-        let answer = match name {
-            "search_code" => search_code::run(state, read(arguments)?).await,
-            "read_file" => read_file::run(state, read(arguments)?).await,
-            "find_symbol" => find_symbol::run(state, read(arguments)?).await,
-            "resolve_symbol" => resolve_symbol::run(state, read(arguments)?).await,
-            "outline_file" => outline_file::run(state, read(arguments)?).await,
-            "list_files" => list_files::run(state, read(arguments)?).await,
-            "list_repos" => list_repos::run(state, read(arguments)?).await,
-            "search_history" => search_history::run(state, read(arguments)?).await,
-            "review_change" => review_change::run(state, read(arguments)?).await,
-            "list_commits" => list_commits::run(state, read(arguments)?).await,
-            "read_diff" => read_diff::run(state, read(arguments)?).await,
-            "blame_file" => blame_file::run(state, read(arguments)?).await,
-            _ => Err(CodedError::new(Code::NotFound, "unknown tool")),
-        };
-        answer.map_err(|fault| told(&fault))
+    ) -> ToolFuture<'a> {
+        Box::pin(async move {
+            let answer = match name {
+                "search_code" => search_code::run(state, read(arguments)?).await,
+                "read_file" => read_file::run(state, read(arguments)?).await,
+                "find_symbol" => find_symbol::run(state, read(arguments)?).await,
+                "resolve_symbol" => resolve_symbol::run(state, read(arguments)?).await,
+                "outline_file" => outline_file::run(state, read(arguments)?).await,
+                "list_files" => list_files::run(state, read(arguments)?).await,
+                "list_repos" => list_repos::run(state, read(arguments)?).await,
+                "search_history" => search_history::run(state, read(arguments)?).await,
+                "review_change" => review_change::run(state, read(arguments)?).await,
+                "list_commits" => list_commits::run(state, read(arguments)?).await,
+                "read_diff" => read_diff::run(state, read(arguments)?).await,
+                "blame_file" => blame_file::run(state, read(arguments)?).await,
+                _ => Err(CodedError::new(Code::NotFound, "unknown tool")),
+            };
+            answer.map_err(|fault| told(&fault))
+        })
     }
 }
 

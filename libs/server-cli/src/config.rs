@@ -87,7 +87,7 @@ fn check_ranking(file: &str) -> Result<(), CodedError> {
 }
 
 /// Prints the version.
-pub fn version() -> ExitCode {
-    line(concat!("ax ", env!("CARGO_PKG_VERSION")));
+pub fn version(version: &str) -> ExitCode {
+    line(format!("ax {version}"));
     ExitCode::SUCCESS
 }

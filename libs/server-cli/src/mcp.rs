@@ -1,10 +1,9 @@
 //! The `ax mcp` command, which exposes a server's tools to agents over stdio. Each tool call is a
 //! separate HTTP request, so the server can restart while this command runs.
 
-use async_trait::async_trait;
 use ax_cli::ServerArgs;
 use ax_client::{ApiError, Client};
-use ax_query_node_mcp::{Server, Tools};
+use ax_query_node_mcp::{Server, ToolFuture, Tools};
 use ax_terminal::out;
 use rmcp::ServiceExt as _;
 use serde_json::{Value, json};
@@ -40,24 +39,31 @@ impl RemoteTools {
     }
 }
 
-#[async_trait]
 impl Tools for RemoteTools {
-    async fn call(
-        &self,
-        name: &str,
+    fn call<'a>(
+        &'a self,
+        name: &'a str,
         arguments: Value,
-        _: &axum::http::Extensions,
-    ) -> Result<String, String> {
-        let params = json!({"name": name, "arguments": arguments});
-        let message = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
-        let answer = match self.send(&message).await {
-            // The node may have died mid-request. A retry is safe, because all tools are read-only.
-            Err(ApiError::Unreachable { .. }) => self.send(&message).await,
-            answer => answer,
-        };
-        let answer = answer.map_err(|error| error.to_string())?;
-        let text =
-            answer["result"]["content"][0]["text"].as_str().ok_or_else(|| answer.to_string())?;
-        if answer["result"]["isError"] == true { Err(text.to_owned()) } else { Ok(text.to_owned()) }
+        _: &'a axum::http::Extensions,
+    ) -> ToolFuture<'a> {
+        Box::pin(async move {
+            let params = json!({"name": name, "arguments": arguments});
+            let message =
+                json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
+            let answer = match self.send(&message).await {
+                // The node may have died mid-request. A retry is safe, because all tools are read-only.
+                Err(ApiError::Unreachable { .. }) => self.send(&message).await,
+                answer => answer,
+            };
+            let answer = answer.map_err(|error| error.to_string())?;
+            let text = answer["result"]["content"][0]["text"]
+                .as_str()
+                .ok_or_else(|| answer.to_string())?;
+            if answer["result"]["isError"] == true {
+                Err(text.to_owned())
+            } else {
+                Ok(text.to_owned())
+            }
+        })
     }
 }

@@ -3,8 +3,6 @@
 
 use std::borrow::Cow;
 
-const PAGE: &str = include_str!("../../../docs/reference/metrics.md");
-
 /// One row of the metrics table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Metric {
@@ -42,7 +40,7 @@ impl Metric {
 
 /// Returns all documented metrics.
 pub(crate) fn metrics() -> impl Iterator<Item = Metric> {
-    PAGE.lines().filter_map(|line| {
+    page().lines().filter_map(|line| {
         let mut cells = line.strip_prefix("| `")?.splitn(6, '|').map(str::trim);
         let name = cells.next()?.strip_suffix('`')?;
         let (kind, labels, _unit, role) =
@@ -52,13 +50,17 @@ pub(crate) fn metrics() -> impl Iterator<Item = Metric> {
     })
 }
 
+fn page() -> &'static str {
+    ax_manual::page("reference/metrics.md").unwrap_or_default()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn the_page_is_read_whole() {
-        let rows = PAGE.lines().filter(|line| line.starts_with("| `")).count();
+        let rows = page().lines().filter(|line| line.starts_with("| `")).count();
         assert_eq!(metrics().count(), rows);
         for metric in metrics() {
             assert!(["counter", "gauge", "histogram"].contains(&metric.kind), "{metric:?}");

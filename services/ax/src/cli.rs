@@ -51,8 +51,8 @@ const FOOTER: &str = "The manual is built in: `ax docs` lists its pages, and `ax
 /// Code search across all your repositories. This binary contains the client, the standalone server
 /// and every cluster role.
 #[derive(Debug, Parser)]
-#[command(name = "ax", version, max_term_width = 100, disable_help_subcommand = true)]
-#[command(after_help = FOOTER)]
+#[command(name = "ax", max_term_width = 100, disable_help_subcommand = true)]
+#[command(version = crate::embedded::VERSION, after_help = FOOTER)]
 pub struct Cli {
     /// Command to run.
     #[command(subcommand)]

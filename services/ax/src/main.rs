@@ -5,11 +5,12 @@
 
 mod allocator;
 mod cli;
+mod embedded;
 mod help;
 #[cfg(test)]
 mod reference_tests;
 
-use ax_server::roles::process::run_role;
+use ax_server::roles::process;
 use clap::{
     CommandFactory, Parser,
     builder::StyledStr,
@@ -19,6 +20,7 @@ use cli::{Cli, Command, QueryAction};
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    embedded::install();
     match parsed().command {
         Command::Search(args) => ax_cli::run(ax_cli::search::run(args)),
         Command::Symbols(args) => ax_cli::run(ax_cli::symbols::run(args)),
@@ -46,14 +48,12 @@ fn main() -> ExitCode {
         Command::Drain(args) => ax_cli::run_or_fail(ax_cli::drain::run(args)),
         Command::Drill(args) => ax_cli::run_or_fail(ax_cli::drill::run(args)),
         Command::Serve(args) => ax_server::serve::run(args),
-        Command::Ingest(args) => run_role(&args, "ingest", ax_server::roles::ingest::run),
-        Command::Indexer(args) => run_role(&args, "indexer", ax_server::roles::indexer::run),
-        Command::Coordinator(args) => {
-            run_role(&args, "coordinator", ax_server::roles::coordinator::run)
-        }
+        Command::Ingest(args) => process::run_ingest(&args),
+        Command::Indexer(args) => process::run_indexer(&args),
+        Command::Coordinator(args) => process::run_coordinator(&args),
         Command::Query(args) => match args.action {
             Some(QueryAction::Explain(args)) => ax_cli::run(ax_cli::explain::run(args)),
-            None => run_role(&args.role, "query", ax_server::roles::query::run),
+            None => process::run_query(&args.role),
         },
         Command::Perf(args) => ax_bench::commands::run(args),
         Command::Shadow(args) => ax_cli::run(ax_bench::commands::shadow::run(args)),
@@ -76,7 +76,7 @@ fn main() -> ExitCode {
         Command::Explain(args) => ax_cli::error_codes::run(&args),
         Command::Completions(args) => ax_cli::generate::completions(&args, Cli::command()),
         Command::Man(args) => ax_cli::generate::man_pages(&args, Cli::command()),
-        Command::Version => ax_server_cli::config::version(),
+        Command::Version => ax_server_cli::config::version(embedded::VERSION),
     }
 }
 

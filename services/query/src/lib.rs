@@ -28,4 +28,4 @@ mod unregistered;
 
 pub use config::QueryConfig;
 pub use deps::{Certificates, Deps};
-pub use node::{QueryNode, StartError};
+pub use node::{QueryNode, StartError, plaintext_incoming};

@@ -34,7 +34,7 @@ pub(crate) fn membership_record(
         role: Role::Query.into(),
         grpc: address(&config.advertise_grpc, grpc, certificates.peers.is_some()),
         http: address(&config.advertise_http, http, certificates.http.is_some()),
-        version: env!("CARGO_PKG_VERSION").to_owned(),
+        version: ax_common::version::current().to_owned(),
         started_at_ms: now_ms(),
         weight: config.weight,
         draining: false,

@@ -28,7 +28,7 @@ use ax_query_node_search::{
 use ax_telemetry::blocking;
 use ax_tls::PeerCertificates;
 use axum::Router;
-use futures::future::BoxFuture;
+use futures::{FutureExt as _, future::BoxFuture};
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 use tokio::{net::TcpListener, task::JoinSet};
 use tokio_util::sync::CancellationToken;
@@ -114,7 +114,17 @@ impl QueryNode {
 
     /// Starts a node like `start`, but queries other nodes through `remote`, if given, instead of
     /// gRPC.
-    pub async fn start_with_leaves(
+    ///
+    /// The future is boxed, so that it is compiled here and not in each program that starts a node.
+    pub fn start_with_leaves(
+        config: QueryConfig,
+        deps: Deps,
+        remote: Option<RemoteLeaves>,
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        Self::assemble(config, deps, remote).boxed()
+    }
+
+    async fn assemble(
         config: QueryConfig,
         deps: Deps,
         remote: Option<RemoteLeaves>,
@@ -129,7 +139,7 @@ impl QueryNode {
         if let Some(path) = config.ranking_file.clone() {
             let file = RankingFile::open(path).await.map_err(StartError::Setting)?;
             ranking = file.ranking();
-            background.spawn(file.follow());
+            background.spawn(file.follow().boxed());
         }
         let query_log = QueryLog::start(&config.query_log).map_err(|source| {
             let path = config.query_log.path.clone().unwrap_or_default();
@@ -140,14 +150,14 @@ impl QueryNode {
             (generations::watch(&config, &deps).await, CancellationToken::new());
         let view = cluster.as_ref().map(ClusterView::follow);
         if let Some((view, grace)) = view.clone().zip(config.ingest_grace) {
-            background.spawn(ax_query_node_search::source_freshness::follow(view, grace));
+            background.spawn(ax_query_node_search::source_freshness::follow(view, grace).boxed());
         }
         let gate = Gate::new(&config.access, deps.admin_token.clone(), view.as_ref())
             .map_err(StartError::Setting)?;
-        background.spawn(gate.clone().follow_accounts());
+        background.spawn(gate.clone().follow_accounts().boxed());
         let storage = StorageMeter::new(config.data_directory.clone(), deps.store.clone());
         let scip = Arc::new(ScipIndex::new(&deps.store));
-        background.spawn(scip.clone().follow(config.poll));
+        background.spawn(scip.clone().follow(config.poll).boxed());
         let (servings, following) = OpenGenerations::open(Shared {
             config: config.clone(),
             deps,
@@ -163,15 +173,13 @@ impl QueryNode {
             query_log,
             leaving: leaving.clone(),
         });
-        background.spawn(following);
+        background.spawn(following.boxed());
         if let Some((view, settings)) = view.zip(config.monitors.clone()) {
             let courier =
                 crate::courier::NodeCourier::new(servings.clone(), gate.clone(), settings);
-            background.spawn(ax_monitors::deliver_events(
-                view.cluster,
-                view.monitor_queue,
-                courier,
-            ));
+            background.spawn(
+                ax_monitors::deliver_events(view.cluster, view.monitor_queue, courier).boxed(),
+            );
         }
         let mut node = Self {
             servings: servings.clone(),
@@ -188,13 +196,10 @@ impl QueryNode {
         if let Some(cluster) = cluster.filter(|_| config.is_member) {
             let member =
                 membership::membership_record(&config, &certificates, node.http, node.grpc);
-            node._background.spawn(membership::stay_member(
-                cluster,
-                member,
-                config.member_ttl,
-                servings,
-                leaving,
-            ));
+            node._background.spawn(
+                membership::stay_member(cluster, member, config.member_ttl, servings, leaving)
+                    .boxed(),
+            );
         }
         Ok(node)
     }
@@ -286,17 +291,18 @@ impl QueryNode {
             self.http = Some(bound);
             let certificates = certificates.http.clone();
             let router = self.servings.router();
-            self.servers.spawn(serve(listener, router, timeouts, certificates, shutdown()));
+            self.servers.spawn(serve(listener, router, timeouts, certificates, shutdown()).boxed());
         }
         if let Some(address) = config.metrics {
             let (listener, router) = (bind(address).await?.0, self.servings.metrics_router());
-            self.servers.spawn(serve(listener, router, timeouts, None, shutdown()));
+            self.servers.spawn(serve(listener, router, timeouts, None, shutdown()).boxed());
         }
         if let Some(address) = config.grpc {
             let (listener, bound) = bind(address).await?;
             self.grpc = Some(bound);
             let (peers, servings) = (certificates.peers.clone(), self.servings.clone());
-            self.servers.spawn(serve_grpc(listener, peers, servings, gate, self.stop.clone()));
+            self.servers
+                .spawn(serve_grpc(listener, peers, servings, gate, self.stop.clone()).boxed());
         }
         Ok(())
     }
@@ -357,21 +363,6 @@ async fn serve_grpc(
 /// A response consists of several small writes. Without `nodelay`, each waits up to 40 ms for the
 /// client to acknowledge the previous write. The server builder's `tcp_nodelay` has no effect when
 /// the caller supplies the listener.
-fn plaintext_incoming(listener: TcpListener) -> TcpIncoming {
+pub fn plaintext_incoming(listener: TcpListener) -> TcpIncoming {
     TcpIncoming::from(listener).with_nodelay(Some(true))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use futures::StreamExt as _;
-    use tokio::net::TcpStream;
-
-    #[tokio::test]
-    async fn plaintext_grpc_connections_set_nodelay() {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let _client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
-        let accepted = plaintext_incoming(listener).next().await.unwrap().unwrap();
-        assert!(accepted.nodelay().unwrap());
-    }
 }

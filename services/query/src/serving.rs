@@ -22,6 +22,7 @@ use ax_query_node_search::{
     shards::{RefreshRules, ShardRefresher, Shards},
 };
 use axum::Router;
+use futures::FutureExt as _;
 use std::sync::Arc;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -116,7 +117,7 @@ impl Shared {
         let serving = Serving { root, leaf, shards, peers, readiness, router, metrics };
         let mut tasks = self.follow(&serving, cluster, remote);
         if let Some(results) = results {
-            tasks.spawn(result_cache::run(results, serving.shards.clone()));
+            tasks.spawn(result_cache::run(results, serving.shards.clone()).boxed());
         }
         (serving, tasks)
     }
@@ -158,16 +159,16 @@ impl Shared {
         let mut tasks = JoinSet::new();
         if let Some(view) = cluster.clone().filter(|_| self.config.ingest_grace.is_some()) {
             let root = root.with_visibility(ax_query_node_search::root::Visibility::everything());
-            tasks.spawn(crate::unregistered::watch(root, view));
+            tasks.spawn(crate::unregistered::watch(root, view).boxed());
         }
         let refresher = ShardRefresher::new(shards.clone(), peers.clone(), cluster, rules);
-        tasks.spawn(scrub::run(shards.clone(), self.config.scrub));
+        tasks.spawn(scrub::run(shards.clone(), self.config.scrub).boxed());
         let placed = members.map(|members| {
             let placed = peers.changes();
-            tasks.spawn(peer_discovery::follow(members, generation, peers.clone(), remote));
+            tasks.spawn(peer_discovery::follow(members, generation, peers.clone(), remote).boxed());
             placed
         });
-        tasks.spawn(refresher.run(peer_discovery::wait_until_known(placed)));
+        tasks.spawn(refresher.run(peer_discovery::wait_until_known(placed)).boxed());
         tasks
     }
 }

@@ -91,7 +91,9 @@ async fn every_query_of_death_is_answered() {
     let _alone = RUNNING.lock().await;
     let (_corpus, node) = nasty().await;
     let (mut ends, mut slowest) = ([0; 3], Vec::new());
-    for death in pathological_queries() {
+    // The engine's test runs every query.
+    let (stride, at_least) = ax_harness::quick_or_full((4, 20), (1, 100));
+    for death in pathological_queries().into_iter().step_by(stride) {
         let cpu_before = cpu_time();
         let end = end_of(&node, &death).await;
         ends[end as usize] += 1;
@@ -103,7 +105,10 @@ async fn every_query_of_death_is_answered() {
     assert!(slowest[0].0 < runaway_cpu_time(), "{:?}", slowest[0]);
     // The machine's load decides whether an accepted query is complete or partial at its deadline.
     let [whole, partial, refused] = ends;
-    assert!(whole > 0 && partial > 0 && whole + partial > 100 && refused > 100, "{ends:?}");
+    assert!(
+        whole > 0 && partial > 0 && whole + partial > at_least && refused > at_least,
+        "{ends:?}"
+    );
 }
 
 /// Runs twice as many deadly searches as the node admits at once. If they kept their permits, light searches

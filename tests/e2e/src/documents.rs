@@ -75,33 +75,3 @@ impl Documents {
         format!("  {}:{} should be {wanted}, is {got}", key.repo, key.path)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn one(path: &str, blob: &str) -> Documents {
-        let mut documents = Documents::default();
-        let key = Key { repo: "r".into(), path: path.into() };
-        documents.add(key, blob.into(), ["main".into()]).unwrap();
-        documents
-    }
-
-    #[test]
-    fn a_version_counts_once() {
-        let mut documents = one("a", "1");
-        let key = Key { repo: "r".into(), path: "a".into() };
-        assert!(documents.add(key, "1".into(), ["main".into()]).is_err());
-        assert!(documents.merge(one("a", "2")).is_err());
-        assert!(documents.merge(one("b", "2")).is_ok());
-    }
-
-    #[test]
-    fn differences_are_named() {
-        assert!(one("a", "1").expect("x", &one("a", "1")).is_ok());
-        let error = one("a", "1").expect("x", &one("a", "2")).unwrap_err().to_string();
-        assert!(error.contains("r:a should be"), "{error}");
-        assert!(one("a", "1").expect("x", &Documents::default()).is_err());
-        assert!(Documents::default().expect("x", &one("a", "1")).is_err());
-    }
-}

@@ -13,7 +13,7 @@ use std::{
 use tokio::task::JoinSet;
 
 /// Between two queries of one client: on few cores, the cluster needs most of the time itself.
-const PAUSE: Duration = Duration::from_millis(50);
+const PAUSE: Duration = Duration::from_millis(100);
 /// Clients at once.
 const CLIENTS: usize = 2;
 /// The deadline of each query. It catches a query that hangs, not one that is slow under load.

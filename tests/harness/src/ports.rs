@@ -27,7 +27,8 @@ static HELD: Mutex<Vec<File>> = Mutex::new(Vec::new());
 /// lives, so that a server can be restarted on it.
 pub fn free_port() -> anyhow::Result<u16> {
     raise_open_file_limit()?;
-    let folder = std::env::temp_dir().join("ax-harness-ports");
+    // Not under TMPDIR, which differs between test runs that may overlap.
+    let folder = Path::new("/tmp").join("ax-harness-ports");
     fs::create_dir_all(&folder).with_context(|| format!("create {}", folder.display()))?;
     // Shared with other users of the machine; fails harmlessly when the folder is another's.
     let _ = fs::set_permissions(&folder, Permissions::from_mode(0o777));

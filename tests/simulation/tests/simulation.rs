@@ -1,28 +1,35 @@
 //! The simulation tests that every change must pass.
 
+use ax_harness::{quick_or_full, seed};
 use std::process::Command;
 
 fn simulate(arguments: &str) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_simulate"));
     let output = command.args(arguments.split(' ')).output().expect("it is built");
     let [printed, errors] = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
-    assert!(output.status.success(), "\n{printed}{errors}");
+    assert!(output.status.success(), "simulate {arguments}\n{printed}{errors}");
+}
+
+/// Returns the arguments for a range of seeds. Runs with different seeds get disjoint ranges.
+fn seeds(quick: u64, full: u64) -> String {
+    let from = 1 + seed().wrapping_sub(1) % (1 << 48) * 100;
+    format!("seeds {} --from {from}", quick_or_full(quick, full))
 }
 
 #[test]
-fn a_hundred_seeds_keep_the_invariants() {
-    simulate("seeds 100");
+fn seeds_keep_the_invariants() {
+    simulate(&seeds(14, 100));
 }
 
 #[test]
-fn forty_seeds_with_damage_keep_the_invariants() {
-    simulate("--damage seeds 40");
+fn seeds_with_damage_keep_the_invariants() {
+    simulate(&format!("--damage {}", seeds(6, 40)));
 }
 
 #[test]
 fn a_seed_gives_the_same_trace_again() {
-    simulate("seeds 4 --twice");
-    simulate("--damage seeds 2 --twice");
+    simulate(&format!("{} --twice", seeds(1, 4)));
+    simulate(&format!("--damage {} --twice", seeds(1, 2)));
 }
 
 /// The release checks build and run the planted bugs. This test only keeps their patches current.

@@ -26,7 +26,7 @@ pub use manual::{
     links_resolve, mentioned_pages_exist, pages_are_in_the_summary, tables_hold_few_words,
 };
 pub use metrics::metrics_are_documented;
-pub use profiles::dist_optimises_every_crate;
+pub use profiles::releases_optimise_every_crate;
 pub use proto::contracts_are_commented;
 pub use rules::{
     builds_are_alike_everywhere, coordination_knows_no_nouns, files_are_short,

@@ -3,23 +3,27 @@
 use crate::Complaints;
 use toml::{Table, Value};
 
-/// The `dist` profile inherits the package overrides of `release`. A level that was chosen to shorten the everyday build
-/// would therefore slow down the published binary, unless `dist` overrides it again.
-pub fn dist_optimises_every_crate(workspace_manifest: &str) -> Complaints {
+/// `cargo build --release`, `cargo install` and `make dist` optimise every crate fully. Lower levels
+/// belong in the settings of the everyday build.
+pub fn releases_optimise_every_crate(workspace_manifest: &str) -> Complaints {
     let manifest = match workspace_manifest.parse::<Table>() {
         Ok(manifest) => manifest,
         Err(error) => return vec![format!("Cargo.toml: {error}")],
     };
-    let overrides = |profile| manifest.get("profile")?.get(profile)?.get("package")?.as_table();
-    let level = |profile, name: &str| overrides(profile)?.get(name)?.get("opt-level");
-    let names = overrides("release").into_iter().flat_map(Table::keys);
-    names
-        .filter(|name| {
-            let in_dist = level("dist", name).or_else(|| level("release", name));
-            in_dist.is_some_and(|level| *level != Value::Integer(3))
-        })
-        .map(|name| format!("Cargo.toml: add `{name}.opt-level = 3` to [profile.dist.package]"))
-        .collect()
+    let mut complaints = Complaints::new();
+    for name in ["release", "dist"] {
+        let Some(profile) = manifest.get("profile").and_then(|all| all.get(name)) else { continue };
+        let packages = profile.get("package").and_then(Value::as_table).into_iter().flatten();
+        let packages = packages.map(|(package, settings)| (package.as_str(), settings));
+        for (owner, settings) in packages.chain([(name, profile)]) {
+            if settings.get("opt-level").is_some_and(|level| *level != Value::Integer(3)) {
+                complaints.push(format!(
+                    "Cargo.toml: move the level of `{owner}` to tools/everyday.toml"
+                ));
+            }
+        }
+    }
+    complaints
 }
 
 #[cfg(test)]
@@ -27,13 +31,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn inherited_low_level_is_reported() {
+    fn low_level_of_a_profile_or_a_package_is_reported() {
         let manifest = "[profile.release.package]\n\
-            hot.opt-level = 3\nraised.opt-level = 1\nforgotten.opt-level = 1\nsplit.codegen-units = 16\n\
-            [profile.dist.package]\nraised.opt-level = 3\n";
+            hot.opt-level = 3\nlow.opt-level = 1\nsplit.codegen-units = 16\n\
+            [profile.dist]\nopt-level = 0\n";
         assert_eq!(
-            dist_optimises_every_crate(manifest),
-            ["Cargo.toml: add `forgotten.opt-level = 3` to [profile.dist.package]"]
+            releases_optimise_every_crate(manifest),
+            [
+                "Cargo.toml: move the level of `low` to tools/everyday.toml",
+                "Cargo.toml: move the level of `dist` to tools/everyday.toml",
+            ]
         );
     }
 }

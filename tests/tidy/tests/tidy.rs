@@ -3,10 +3,10 @@
 use ax_tidy::{
     Complaints, Manifest, Tree, builds_are_alike_everywhere, catalogue_and_code_agree,
     contracts_are_commented, coordination_knows_no_nouns, dependencies_point_down,
-    disabled_targets_have_no_tests, dist_optimises_every_crate, every_crate_is_described,
-    files_are_short, links_resolve, mentioned_codes_exist, mentioned_pages_exist,
-    metrics_are_documented, modules_are_in_their_folders, no_loose_ends, no_machine_paths,
-    no_sleep_in_tests, no_unwrap, pages_are_in_the_summary, tables_hold_few_words,
+    disabled_targets_have_no_tests, every_crate_is_described, files_are_short, links_resolve,
+    mentioned_codes_exist, mentioned_pages_exist, metrics_are_documented,
+    modules_are_in_their_folders, no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
+    pages_are_in_the_summary, releases_optimise_every_crate, tables_hold_few_words,
     tests_with_prerequisites_are_run,
 };
 
@@ -60,8 +60,8 @@ fn a_build_is_alike_wherever_it_runs() {
 }
 
 #[test]
-fn the_distribution_build_is_fully_optimised() {
-    check(|tree| dist_optimises_every_crate(&tree.file("Cargo.toml").unwrap().text));
+fn release_builds_are_fully_optimised() {
+    check(|tree| releases_optimise_every_crate(&tree.file("Cargo.toml").unwrap().text));
 }
 
 #[test]

@@ -226,7 +226,7 @@ impl RunMetadata {
         let Collected { overall, classes, series, slowest, stages, late_p99_us } = collected;
         RunResult {
             format: crate::perf::FORMAT,
-            ax: env!("CARGO_PKG_VERSION").to_owned(),
+            ax: ax_common::version::current().to_owned(),
             started_at_ms: self.started_at_ms,
             workload: self.facts,
             corpus: self.corpus,

@@ -9,7 +9,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tempfile::TempDir;
-use tokio::sync::OnceCell;
 
 /// Partitions of every stream under test.
 pub const PARTITIONS: u32 = 3;
@@ -87,7 +86,7 @@ pub struct OnKafka {
 impl OnKafka {
     /// On the broker that all tests of this program share.
     pub async fn fresh() -> anyhow::Result<Self> {
-        Self::fresh_on(shared_broker().await?).await
+        Self::fresh_on(Kafka::shared().await?).await
     }
 
     /// On a broker that the test may kill.
@@ -118,10 +117,4 @@ impl Backend for OnKafka {
         let config = KafkaConfig { partitions, ..self.config.clone() };
         KafkaLog::connect(config).await.map(drop)
     }
-}
-
-/// Started by the first test that needs it; dies with this program.
-pub async fn shared_broker() -> anyhow::Result<&'static Kafka> {
-    static BROKER: OnceCell<Kafka> = OnceCell::const_new();
-    BROKER.get_or_try_init(Kafka::start).await
 }

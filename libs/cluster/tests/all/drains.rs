@@ -7,11 +7,28 @@ use ax_coordination::{
 };
 use ax_model::Code;
 use std::{path::Path, sync::Arc, time::Duration};
+use tokio::time;
 
 async fn cluster(folder: &Path) -> Cluster {
-    Cluster::new(Arc::new(
-        EmbeddedStore::open(EmbeddedConfig::new(folder.to_owned())).await.unwrap(),
-    ))
+    // No request to the store may time out when a test advances the clock.
+    let config = EmbeddedConfig {
+        timeout: Duration::from_secs(3600),
+        ..EmbeddedConfig::new(folder.to_owned())
+    };
+    Cluster::new(Arc::new(EmbeddedStore::open(config).await.unwrap()))
+}
+
+/// Advances the clock until `work` has finished. A clock that stayed paused would not wait for the store's thread.
+async fn fast_forward<T>(work: impl Future<Output = T>) -> T {
+    let mut work = std::pin::pin!(work);
+    loop {
+        if let Ok(output) = time::timeout(Duration::from_millis(50), &mut work).await {
+            return output;
+        }
+        time::pause();
+        time::advance(Duration::from_secs(1)).await;
+        time::resume();
+    }
 }
 
 async fn put_query_node(cluster: &Cluster, id: &str, generations: Vec<u32>) {
@@ -52,7 +69,10 @@ async fn a_request_that_hangs_holds_the_next_up_for_a_while_only() {
     let lease =
         LeaseKeeper::start(cluster.store().clone(), Duration::from_secs(600)).await.unwrap();
     let lock = Lock::try_take(&cluster, "drains", "hanging", &lease).await.unwrap().unwrap();
-    assert_eq!(cluster.request_drain("a", true).await.unwrap_err().code, Code::NotReady);
+    assert_eq!(
+        fast_forward(cluster.request_drain("a", true)).await.unwrap_err().code,
+        Code::NotReady
+    );
     lock.release().await.unwrap();
     assert_eq!(cluster.request_drain("a", true).await.unwrap()[0].id, "a");
 }

@@ -1,4 +1,4 @@
-//! Compares the engine with the `regex` crate for five thousand random regular expressions. The engine uses trigrams
+//! Compares the engine with the `regex` crate for thousands of random regular expressions. The engine uses trigrams
 //! and blocks, while the crate reads every text from beginning to end.
 //!
 //! The expressions are generated as trees, so that each has two spellings: the one of the query, and the one with the
@@ -299,10 +299,12 @@ impl Batch {
 }
 
 #[test]
-fn five_thousand_expressions_find_what_a_plain_reading_finds() {
+fn random_regexes_match_the_same_lines_as_the_regex_crate() {
+    let num_batches = ax_harness::quick_or_full(8, BATCHES);
+    let scaled = |full: usize| full * num_batches as usize / BATCHES as usize;
     let mut seen = HashSet::new();
     let (mut num_matched, mut num_planned) = (0, 0);
-    for seed in 0..BATCHES {
+    for seed in 0..num_batches {
         let mut random = Random(seed);
         let mut root = || Tree::All((0..3).map(|_| Tree::random(&mut random, 3)).collect());
         let trees: Vec<Tree> = (0..REGEXES * 3 / 2).map(|_| root()).collect();
@@ -328,6 +330,6 @@ fn five_thousand_expressions_find_what_a_plain_reading_finds() {
     }
     let num = seen.len();
     println!("{num} expressions, {num_planned} by trigrams, {num_matched} pairs with matches");
-    assert!(num >= 5_000 && num_matched > 25_000, "{num} {num_matched}");
-    assert!(num_planned >= 1_000, "{num_planned} of {num} demand a trigram");
+    assert!(num >= scaled(5_000) && num_matched > scaled(25_000), "{num} {num_matched}");
+    assert!(num_planned >= scaled(1_000), "{num_planned} of {num} demand a trigram");
 }

@@ -3,6 +3,7 @@
 
 mod blame;
 mod branch_moves;
+mod changed_lines;
 mod diff;
 mod log;
 mod support;

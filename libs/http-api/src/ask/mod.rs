@@ -8,7 +8,6 @@ mod citations;
 mod conversation;
 
 use crate::{CallerContext, HttpError, RequestId, request_body::parse_json_body};
-use async_trait::async_trait;
 use ax_api::ask::{AskEvent, AskRequest};
 use ax_llm::ToolSpec;
 use ax_model::{Code, CodedError};
@@ -33,18 +32,21 @@ const MAX_QUESTION_BYTES: usize = 4_000;
 /// The events of an answer. Dropping the stream stops the model. The token budget bounds its length.
 pub type Answer = UnboundedReceiverStream<AskEvent>;
 
+/// The output of a tool, or its error message. With `async_trait` instead, proving that the tools'
+/// futures are `Send` takes most of their compile time.
+pub type ToolFuture<'a> = futures::future::BoxFuture<'a, Result<String, String>>;
+
 /// The read-only tools. They are defined in a crate that depends on this one.
-#[async_trait]
 pub trait Toolbox: Send + Sync {
     /// Describes the tools.
     fn specs(&self) -> Vec<ToolSpec>;
     /// Calls a tool, and returns its output or its error message.
-    async fn call(
-        &self,
-        caller: &CallerContext,
-        name: &str,
+    fn call<'a>(
+        &'a self,
+        caller: &'a CallerContext,
+        name: &'a str,
         arguments: Value,
-    ) -> Result<String, String>;
+    ) -> ToolFuture<'a>;
 }
 
 pub(crate) enum Task {

@@ -1,6 +1,7 @@
 //! The records and variants of `proto/plugin`.
 
 #![allow(missing_docs)] // the fields are documented in the .wit files
+#![allow(clippy::disallowed_macros)] // Wasmtime's derive macros use `debug_assert!`
 
 use serde::{Deserialize, Serialize};
 use wasmtime::component::{ComponentType, Lift, Lower};

@@ -232,7 +232,7 @@ fn metrics_count_what_happens() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..Default::default() })]
+    #![proptest_config(ProptestConfig { cases: ax_harness::quick_or_full(30, 200), failure_persistence: None, ..Default::default() })]
 
     /// Counted apart from the cache's own books: what its entries hold in keys and answers.
     #[test]

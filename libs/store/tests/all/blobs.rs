@@ -9,7 +9,6 @@ use rand::{Rng, SeedableRng, rngs::StdRng};
 use std::sync::Arc;
 
 const STEPS: usize = 250;
-const SEEDS: u64 = 60;
 const KEYS: u8 = 3;
 const TEXTS: u8 = 4;
 
@@ -135,8 +134,8 @@ impl Fixture {
 
 #[tokio::test]
 async fn no_blob_goes_that_a_record_names() {
-    let mut num_swept = 0;
-    for seed in 0..SEEDS {
+    let (num_seeds, mut num_swept) = (ax_harness::quick_or_full(15, 60), 0);
+    for seed in 0..num_seeds {
         let mut fixture = Fixture::new(seed);
         let mut writers = [fixture.writer(), fixture.writer()];
         let mut collectors = [Collector::Idle, Collector::Idle];
@@ -156,7 +155,7 @@ async fn no_blob_goes_that_a_record_names() {
         }
         num_swept += fixture.num_swept;
     }
-    assert!(num_swept > SEEDS, "{num_swept}");
+    assert!(num_swept > num_seeds, "{num_swept}");
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-use proptest::{collection::vec, prelude::*, sample::select, test_runner::RngSeed};
+use proptest::{collection::vec, prelude::*, sample::select};
 
 use super::*;
 
@@ -204,12 +204,8 @@ fn check_ranges(text: &str) {
     assert!(found.prose.iter().all(|range| text.get(range.clone()).is_some()));
 }
 
-fn seeded(cases: u32) -> ProptestConfig {
-    ProptestConfig { cases, rng_seed: RngSeed::Fixed(49), ..ProptestConfig::default() }
-}
-
 proptest! {
-    #![proptest_config(seeded(5000))]
+    #![proptest_config(ProptestConfig::with_cases(5000))]
     #[test]
     fn any_text_gives_valid_ranges(pieces in vec(select(PIECES), 0..40)) {
         check_ranges(&pieces.concat());
@@ -217,7 +213,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(seeded(1000))]
+    #![proptest_config(ProptestConfig::with_cases(1000))]
     /// Repetition gives deep nesting and long lookaheads.
     #[test]
     fn token_reads_grow_linearly(

@@ -16,14 +16,12 @@ use rdkafka::{
 };
 use std::{sync::Arc, time::Duration};
 
-const TOPIC: &str = "ax.changes";
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deletion_that_was_compacted_away_while_nobody_read_is_not_missed() -> Result<()> {
-    let broker = Kafka::start().await?;
+    let broker = Kafka::shared().await?;
     let config = KafkaConfig {
         tombstone_retention: Duration::from_millis(1),
-        ..KafkaConfig::new(broker.bootstrap(), TOPIC, 1)
+        ..KafkaConfig::new(broker.bootstrap(), "compacted", 1)
     };
     let log = Arc::new(KafkaLog::connect(config.clone()).await?);
     clean_at_once(&config).await?;
@@ -54,8 +52,8 @@ async fn a_deletion_that_was_compacted_away_while_nobody_read_is_not_missed() ->
 }
 
 /// A fixture whose changes are in `broker`, and whose shard is the first indexer's.
-async fn world_of(broker: &Kafka) -> Result<Fixture> {
-    let log = Arc::new(KafkaLog::connect(KafkaConfig::new(broker.bootstrap(), TOPIC, 1)).await?);
+async fn world_of(broker: &Kafka, topic: &str) -> Result<Fixture> {
+    let log = Arc::new(KafkaLog::connect(KafkaConfig::new(broker.bootstrap(), topic, 1)).await?);
     let folder = tempfile::tempdir()?;
     let store = Store::open(&StoreConfig::directory(folder.path().join("store")))?;
     let fixture = Fixture::of(folder, log, store.clone(), store).await?;
@@ -67,8 +65,8 @@ async fn world_of(broker: &Kafka) -> Result<Fixture> {
 /// a new change.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_manifest_without_a_leader_epoch_gets_one_from_its_next_owner() -> Result<()> {
-    let broker = Kafka::start().await?;
-    let fixture = world_of(&broker).await?;
+    let broker = Kafka::shared().await?;
+    let fixture = world_of(broker, "without-epoch").await?;
     let first = fixture.start("a");
     let at = fixture.append(vec![put("x", "one")]).await?;
     ensure!(fixture.paths_at(at).await? == set(&["x"]));
@@ -92,8 +90,8 @@ async fn a_manifest_without_a_leader_epoch_gets_one_from_its_next_owner() -> Res
 /// A stream that nobody wrote to is not old, and neither is one whose next record is young.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_quiet_stream_is_not_taken_for_old() -> Result<()> {
-    let broker = Kafka::start().await?;
-    let log = KafkaLog::connect(KafkaConfig::new(broker.bootstrap(), TOPIC, 1)).await?;
+    let broker = Kafka::shared().await?;
+    let log = KafkaLog::connect(KafkaConfig::new(broker.bootstrap(), "quiet", 1)).await?;
     log.append(vec![put("x", "one")]).await?;
     const LONG_AGO_MS: i64 = 1_000;
     log.check_complete(SHARD, Offset(1), LONG_AGO_MS).await?;
@@ -106,18 +104,18 @@ async fn a_quiet_stream_is_not_taken_for_old() -> Result<()> {
 /// is not ready.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_that_may_not_be_read_is_a_fault_of_its_shard() -> Result<()> {
-    let broker = Kafka::start().await?;
-    let fixture = world_of(&broker).await?;
+    let broker = Kafka::shared().await?;
+    let fixture = world_of(broker, "forbidden").await?;
     let _first = fixture.start("a");
     let at = fixture.append(vec![put("x", "one")]).await?;
     ensure!(fixture.paths_at(at).await? == set(&["x"]));
     ensure!(fixture.health.why_not().is_none(), "{:?}", fixture.health);
-    broker.allow(TOPIC, "describe write").await?;
+    broker.allow("forbidden", "describe write").await?;
     let at = fixture.append(vec![put("y", "two")]).await?;
     fixture.until_hint("why", |hint| hint.failure.starts_with("AX-C008")).await?;
     let why_not = fixture.health.why_not().context("it is not ready")?;
     ensure!(why_not.contains("AX-C008"), "{why_not}");
-    broker.allow(TOPIC, "read").await?;
+    broker.allow("forbidden", "read").await?;
     ensure!(fixture.paths_at(at).await? == set(&["x", "y"]));
     fixture.until_hint("it is well again", |hint| hint.failure.is_empty()).await?;
     ensure!(fixture.health.why_not().is_none(), "{:?}", fixture.health);
@@ -129,7 +127,7 @@ async fn clean_at_once(config: &KafkaConfig) -> Result<()> {
     let admin: AdminClient<DefaultClientContext> =
         ClientConfig::new().set("bootstrap.servers", &config.bootstrap).create()?;
     let limit = (config.max_record_bytes * 2).to_string();
-    let settings = AlterConfig::new(ResourceSpecifier::Topic(TOPIC))
+    let settings = AlterConfig::new(ResourceSpecifier::Topic(&config.topic))
         .set("cleanup.policy", "compact")
         .set("message.timestamp.type", "LogAppendTime")
         .set("max.message.bytes", &limit)

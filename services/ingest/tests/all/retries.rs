@@ -129,7 +129,7 @@ fn hidden(objects: &Path) -> Vec<(PathBuf, PathBuf)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs a user other than root, because root can read every file"]
+#[ignore = "needs a user other than root"] // Root can read every file.
 async fn a_directorys_file_that_becomes_readable() {
     assert!(!nix::unistd::geteuid().is_root(), "run this test as a user other than root");
     let dir = tempfile::tempdir().unwrap();

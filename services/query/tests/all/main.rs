@@ -12,6 +12,7 @@ mod export;
 mod facts;
 mod grouping;
 mod imports;
+mod listener;
 mod manual;
 mod mcp;
 mod members;

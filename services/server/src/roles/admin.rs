@@ -98,7 +98,7 @@ fn last_rebuild(manifest: Option<&Manifest>, requested: RebuildNumber) -> LastRe
 
 /// Registers a repository, unless its name is taken by another source. An invalid source is
 /// rejected here, so that the user sees the error.
-pub async fn register(
+pub(crate) async fn register(
     keeper: &Replicator,
     wanted: NewRepository,
 ) -> Result<Registration, CodedError> {

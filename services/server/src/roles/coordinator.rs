@@ -13,6 +13,7 @@ use ax_coordinator::{Coordinator, CoordinatorConfig, OpenLog};
 use ax_model::{Code, CodedError};
 use ax_store::Store;
 use axum::Router;
+use futures::FutureExt as _;
 use std::{sync::Arc, time::Duration};
 
 /// Creates a coordinator from the configuration. Also spawns the tasks that back up and restore
@@ -26,11 +27,16 @@ pub fn coordinator(
 ) -> Coordinator {
     let scratch = config.cluster.data.join("verify");
     let _ = std::fs::remove_dir_all(&scratch); // leftovers from a killed process
-    tokio::spawn(ax_cluster::access::keep_backup(cluster.clone(), store.clone(), note_failure()));
-    tokio::spawn(ax_cluster::monitors::maintain(cluster.clone(), store.clone(), |fault| {
-        metrics::counter!("ax_coordinator_records_errors_total").increment(1);
-        tracing::warn!(%fault, "cannot back up monitors or recover their events; retrying");
-    }));
+    tokio::spawn(
+        ax_cluster::access::keep_backup(cluster.clone(), store.clone(), note_failure()).boxed(),
+    );
+    tokio::spawn(
+        ax_cluster::monitors::maintain(cluster.clone(), store.clone(), |fault| {
+            metrics::counter!("ax_coordinator_records_errors_total").increment(1);
+            tracing::warn!(%fault, "cannot back up monitors or recover their events; retrying");
+        })
+        .boxed(),
+    );
     Coordinator::new(cluster, store, settings(config, partitions), member)
         .sweeping_blobs(Duration::from_secs(config.coordinator.collect_blobs_seconds), open)
         .with_scratch(scratch)
@@ -62,7 +68,7 @@ fn settings(config: &Config, partitions: u32) -> CoordinatorConfig {
 }
 
 /// Runs the coordinator role until shutdown.
-pub async fn run(started: Started) -> Result<(), CodedError> {
+pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
     quorum::with_member(started, coordinate).await
 }
 
@@ -71,7 +77,7 @@ async fn coordinate(started: Started, own: OwnMember) -> Result<(), CodedError> 
     let listener = ops::bind("coordinator.listen", &config.coordinator.listen).await?;
     let start = Startup::new(&shutdown).with_readiness(move || own.waits_for());
     let router = ops::router(&config, telemetry.metrics(), Router::new(), &start, &shutdown);
-    tokio::spawn(ops::serve(listener, router, shutdown.clone()));
+    tokio::spawn(ops::serve(listener, router, shutdown.clone()).boxed());
     let connected = start.finish(start.connect(&config)).await?;
     let Some(Backends { cluster, shape, store }) = connected else { return Ok(()) };
     let http = format!("http://{}", config.coordinator.listen);

@@ -13,6 +13,7 @@ use ax_model::CodedError;
 use ax_plugins::World;
 use ax_store::LocalSegmentSources;
 use axum::Router;
+use futures::FutureExt as _;
 use std::time::Duration;
 
 /// Builds the indexer's settings from the configuration.
@@ -30,14 +31,14 @@ pub fn settings(config: &Config) -> IndexerConfig {
 }
 
 /// Runs the indexer role until shutdown.
-pub async fn run(started: Started) -> Result<(), CodedError> {
+pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
     let Started { config, telemetry, shutdown } = started;
     let listener = ops::bind("indexer.listen", &config.indexer.listen).await?;
     let settings = settings(&config);
     let health = settings.health.clone();
     let start = Startup::new(&shutdown).with_readiness(move || health.why_not());
     let router = ops::router(&config, telemetry.metrics(), Router::new(), &start, &shutdown);
-    tokio::spawn(ops::serve(listener, router, shutdown.clone()));
+    tokio::spawn(ops::serve(listener, router, shutdown.clone()).boxed());
     let opened = start.finish(start.connect_with_changes(&config)).await?;
     let Some((connected, log)) = opened else { return Ok(()) };
     let Backends { cluster, store, .. } = connected;

@@ -33,7 +33,7 @@ const PUSH_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Starts ingest in this process. The returned handle accepts push notifications. `listens` is
 /// whether the caller serves `ingest.listen`, which is then published as this member's address.
-pub async fn start(
+pub(crate) async fn start(
     config: &Config,
     listens: bool,
     (cluster, store, plugins): (&Cluster, &Store, &Plugins),
@@ -96,7 +96,7 @@ async fn stay_member(cluster: Cluster, member: Member, ttl: Duration, shutdown: 
 }
 
 /// Runs the ingest role until shutdown.
-pub async fn run(started: Started) -> Result<(), CodedError> {
+pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
     let Started { config, telemetry, shutdown } = started;
     let listener = ops::bind("ingest.listen", &config.ingest.listen).await?;
     let mut work = JoinSet::new();

@@ -90,7 +90,7 @@ pub fn member(config: &Config, role: Role, name: &str, http: String) -> Member {
         role: role.into(),
         grpc: String::new(),
         http,
-        version: env!("CARGO_PKG_VERSION").to_owned(),
+        version: ax_common::version::current().to_owned(),
         started_at_ms: now_ms(),
         weight: 1,
         draining: false,

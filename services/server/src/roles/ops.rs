@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 /// Binds `address`, which comes from the setting or flag `key`. Fails with AX-F004 if the port is
 /// in use, and with AX-F002 if the address is not local or permission is denied.
-pub async fn bind(key: &str, address: &str) -> Result<TcpListener, CodedError> {
+pub(crate) async fn bind(key: &str, address: &str) -> Result<TcpListener, CodedError> {
     TcpListener::bind(address).await.map_err(|error| {
         let (code, or) = match error.kind() {
             ErrorKind::AddrInUse => {
@@ -56,7 +56,7 @@ pub fn debug_routes(config: &Config, shutdown: &CancellationToken) -> Router {
 }
 
 /// Serves `router` until `shutdown` is cancelled.
-pub async fn serve(listener: TcpListener, router: Router, shutdown: CancellationToken) {
+pub(crate) async fn serve(listener: TcpListener, router: Router, shutdown: CancellationToken) {
     let until = async move { shutdown.cancelled().await };
     let listener = listener.tap_io(|stream| {
         let _ = stream.set_nodelay(true); // a failure only affects latency

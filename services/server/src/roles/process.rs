@@ -6,6 +6,7 @@ use ax_coordination::LeaseKeeper;
 use ax_model::{Code, CodedError};
 use ax_telemetry::{Telemetry, TelemetryError};
 use ax_terminal::out::{fail, refuse};
+use futures::FutureExt as _;
 use std::{process::ExitCode, time::Duration};
 use tokio_util::sync::CancellationToken;
 
@@ -22,8 +23,28 @@ pub struct Started {
     pub shutdown: CancellationToken,
 }
 
+/// Runs `ax ingest`.
+pub fn run_ingest(args: &RoleArgs) -> ExitCode {
+    run_role(args, "ingest", super::ingest::run)
+}
+
+/// Runs `ax indexer`.
+pub fn run_indexer(args: &RoleArgs) -> ExitCode {
+    run_role(args, "indexer", super::indexer::run)
+}
+
+/// Runs `ax coordinator`.
+pub fn run_coordinator(args: &RoleArgs) -> ExitCode {
+    run_role(args, "coordinator", super::coordinator::run)
+}
+
+/// Runs `ax query`.
+pub fn run_query(args: &RoleArgs) -> ExitCode {
+    run_role(args, "query", super::query::run)
+}
+
 /// Loads the configuration for the role `name`, and runs `work`.
-pub fn run_role<F>(args: &RoleArgs, name: &str, work: impl FnOnce(Started) -> F) -> ExitCode
+fn run_role<F>(args: &RoleArgs, name: &str, work: impl FnOnce(Started) -> F) -> ExitCode
 where
     F: Future<Output = Result<(), CodedError>>,
 {
@@ -49,7 +70,7 @@ where
         let node = if config.cluster.node.is_empty() { name } else { &config.cluster.node };
         let telemetry = Telemetry::install(&config.telemetry, name, node)
             .map_err(|error| bad_telemetry(&error))?;
-        tokio::spawn(protection::watch_certificate_expiry(config.clone()));
+        tokio::spawn(protection::watch_certificate_expiry(config.clone()).boxed());
         let shutdown = shutdown::on_signal()
             .map_err(|error| CodedError::new(Code::Internal, error.to_string()))?;
         let done = work(Started { config, telemetry, shutdown }).await;

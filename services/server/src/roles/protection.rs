@@ -46,7 +46,7 @@ fn unusable(section: &str, error: &TlsError) -> CodedError {
 /// Records the expiry dates of the certificates that this process presents or trusts. All are
 /// checked at startup, and reloadable ones are checked again every minute. An unreadable file is
 /// ignored here, because the connection that needs it reports the error.
-pub async fn watch_certificate_expiry(config: Config) {
+pub(crate) async fn watch_certificate_expiry(config: Config) {
     let note = |files: &[&str]| {
         for file in files {
             let _ = ax_tls::note_end(Path::new(file));

@@ -27,10 +27,14 @@ const MARKER: &str = "last-purge";
 pub fn start_for_ingest(config: &Config, cluster: &Cluster, member: &str, ingest: IngestHandle) {
     let data_dir = super::ingest_settings::settings(config).data_dir;
     let follower = Follower::new(cluster, member, Some(data_dir.join(MARKER)));
-    tokio::spawn(follower.run(move |order| {
-        let (ingest, data_dir) = (ingest.clone(), data_dir.clone());
-        async move { ax_ingest::purge::clean(&ingest, &data_dir, order).await }
-    }));
+    tokio::spawn(
+        follower
+            .run(move |order| {
+                let (ingest, data_dir) = (ingest.clone(), data_dir.clone());
+                async move { ax_ingest::purge::clean(&ingest, &data_dir, order).await }
+            })
+            .boxed(),
+    );
 }
 
 /// Starts a task that cleans the segment cache after each purge.
@@ -38,7 +42,7 @@ pub fn start_for_query(config: &Config, cluster: &Cluster, member: &str, node: &
     let marker = backends::cache_folder(config).join(MARKER);
     let clean = node.cleaner();
     let follower = Follower::new(cluster, member, Some(marker));
-    tokio::spawn(follower.run(move |_| clean().map(|result| result.map(|()| Vec::new()))));
+    tokio::spawn(follower.run(move |_| clean().map(|result| result.map(|()| Vec::new()))).boxed());
 }
 
 /// Starts a task that cleans the scratch directory after each purge. Returns a channel with the
@@ -50,16 +54,21 @@ pub fn start_for_indexer(
 ) -> watch::Receiver<BTreeSet<SegmentId>> {
     let scratch = backends::scratch_folder(config);
     // An indexer empties its scratch directory at startup, so it needs no marker.
-    tokio::spawn(Follower::new(cluster, member, None).run(move |order| {
-        let scratch = scratch.clone();
-        let names = order.segments.iter().map(|id| format!("{id}.seg")).collect();
-        async move {
-            let deleted = blocking(move || delete_files(&scratch, &names)).await?;
-            deleted
-                .map_err(|error| CodedError::new(Code::DataFolderUnusable, error.to_string()))?;
-            Ok(Vec::new())
-        }
-    }));
+    tokio::spawn(
+        Follower::new(cluster, member, None)
+            .run(move |order| {
+                let scratch = scratch.clone();
+                let names = order.segments.iter().map(|id| format!("{id}.seg")).collect();
+                async move {
+                    let deleted = blocking(move || delete_files(&scratch, &names)).await?;
+                    deleted.map_err(|error| {
+                        CodedError::new(Code::DataFolderUnusable, error.to_string())
+                    })?;
+                    Ok(Vec::new())
+                }
+            })
+            .boxed(),
+    );
     let (sender, segments) = watch::channel(BTreeSet::new());
     let mut orders = cluster.table::<PurgeOrder>();
     tokio::spawn(async move {

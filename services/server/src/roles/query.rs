@@ -104,7 +104,7 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, CodedError> {
 }
 
 /// Starts the query node of a standalone server, which serves all shards itself.
-pub async fn start_local(
+pub(crate) async fn start_local(
     config: &Config,
     telemetry: &Telemetry,
     (cluster, store, plugins): (&Cluster, &Store, &Plugins),
@@ -174,7 +174,7 @@ fn fault(error: &StartError) -> CodedError {
 /// Runs the query role until shutdown. The node serves immediately from the object store and its
 /// local disk, even if the coordination store is unreachable. Once connected, it checks that its
 /// shard count matches the cluster's before it joins.
-pub async fn run(started: Started) -> Result<(), CodedError> {
+pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
     let Started { config, telemetry, shutdown } = started;
     let start = Startup::new(&shutdown);
     let coordination = Arc::new(DeferredCoordination::default());

@@ -1,7 +1,7 @@
 //! Support for `coordination.backend = "quorum"`: each coordinator runs a quorum member, and every
 //! role is a client.
 
-pub use super::backends::quorum_client::{client_config, connect};
+pub use super::backends::quorum_client::client_config;
 
 use super::{
     backends::quorum_client::{access, fault},
@@ -28,7 +28,7 @@ impl OwnMember {
 
 /// Runs a coordinator's `work`. The quorum member starts first and stops last, because the
 /// coordinator needs the quorum in order to resign. Fails if the member's log is corrupt.
-pub async fn with_member<F>(
+pub(crate) async fn with_member<F>(
     started: Started,
     work: impl FnOnce(Started, OwnMember) -> F,
 ) -> Result<(), CodedError>

@@ -19,7 +19,7 @@ const MAX_NEW_RECORDS: u64 = 20_000;
 const BUSY_RECORDS: u64 = 1_000;
 
 /// Compacts the stream periodically until `shutdown` is cancelled.
-pub async fn run(
+pub(crate) async fn run(
     log: Arc<EmbeddedLog>,
     cluster: Cluster,
     store: Store,

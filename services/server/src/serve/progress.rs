@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// Shows import progress until `shutdown` is cancelled.
-pub async fn show(cluster: Cluster, shutdown: CancellationToken) {
+pub(crate) async fn show(cluster: Cluster, shutdown: CancellationToken) {
     let mut table = cluster.table::<IngestProgress>();
     let mut screen: Box<dyn Screen> = match std::io::stderr().is_terminal() {
         true => Box::new(Bars::default()),

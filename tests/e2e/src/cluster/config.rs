@@ -1,10 +1,11 @@
 //! The configuration files of a cluster.
 
-use super::{BUCKET, Settings, TOPIC};
-use ax_harness::{Etcd, Kafka, S3};
+use super::{BUCKET, Settings};
+use ax_changes::kafka::KafkaConfig;
+use ax_harness::{Etcd, S3};
 
 /// What every role reads; what differs per process comes by variables.
-pub(super) fn roles(settings: &Settings, etcd: &Etcd, kafka: &Kafka, s3: &S3) -> String {
+pub(super) fn roles(settings: &Settings, etcd: &Etcd, kafka: &KafkaConfig, s3: &S3) -> String {
     format!(
         r#"
 [cluster]
@@ -14,7 +15,7 @@ lease_ttl_ms = {lease_ttl_ms}
 [changes]
 backend = "kafka"
 bootstrap = "{bootstrap}"
-topic = "{TOPIC}"
+topic = "{topic}"
 
 [coordination]
 backend = "etcd"
@@ -46,7 +47,8 @@ log_filter = "info,ax_indexer=debug,ax_ingest=debug"
         shards = settings.shards,
         lease_ttl_ms = settings.lease_ttl.as_millis(),
         keep_seconds = settings.keep.as_secs(),
-        bootstrap = kafka.bootstrap(),
+        bootstrap = kafka.bootstrap,
+        topic = kafka.topic,
         etcd = etcd.endpoint(),
         s3 = s3.endpoint(),
         region = s3.region(),

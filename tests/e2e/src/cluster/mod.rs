@@ -1,5 +1,6 @@
 //! A whole cluster on this machine, each part a process that can be killed, paused and started again.
 
+mod broker;
 mod config;
 mod consistency;
 
@@ -9,9 +10,10 @@ use crate::{
 };
 use anyhow::Context as _;
 use ax_changes::kafka::{KafkaConfig, KafkaLog};
-use ax_harness::{Etcd, Kafka, Process, Proxy, S3, Spec, free_port};
+use ax_harness::{Etcd, Process, Proxy, S3, Spec, free_port};
 use ax_model::{Generation, ShardId};
 use ax_store::{Backend, S3Config, Secret, Store, StoreConfig};
+use broker::Broker;
 use std::{
     collections::BTreeMap,
     fs,
@@ -31,7 +33,6 @@ pub const QUERY_NODES: [&str; 2] = ["query-1", "query-2"];
 
 const GENERATION: Generation = Generation(1);
 const BUCKET: &str = "automatosx";
-const TOPIC: &str = "ax.changes";
 
 /// A cold start of a debug build on a machine that compiles beside it.
 const READY_WITHIN: Duration = Duration::from_secs(180);
@@ -53,6 +54,8 @@ pub struct Settings {
     pub keep: Duration,
     /// At how many bytes etcd refuses writes; zero takes its default.
     pub etcd_quota: u64,
+    /// Whether the cluster gets its own Kafka broker, which the test may stop or damage.
+    pub has_own_broker: bool,
     /// The role that reaches etcd only by [`Cluster::etcd_of_one`].
     pub cut_off: &'static str,
     /// More variables for each role, as in `AX_TELEMETRY__LOG_FILTER`.
@@ -70,7 +73,15 @@ impl Default for Settings {
     fn default() -> Self {
         let (lease_ttl, keep) = (Duration::from_secs(10), Duration::from_secs(3600));
         let (cut_off, variables) = ("indexer-1", Vec::new());
-        Self { shards: 4, lease_ttl, keep, etcd_quota: 0, cut_off, variables }
+        Self {
+            shards: 4,
+            lease_ttl,
+            keep,
+            etcd_quota: 0,
+            has_own_broker: false,
+            cut_off,
+            variables,
+        }
     }
 }
 
@@ -80,7 +91,8 @@ pub struct Cluster {
     // In this order: the roles go first, so that none logs the end of its servers.
     nodes: BTreeMap<&'static str, Node>,
     etcd: Etcd,
-    kafka: Kafka,
+    kafka: Broker,
+    topic: String,
     s3: S3,
     etcd_of_one: Proxy,
     log: OnceCell<KafkaLog>,
@@ -102,13 +114,15 @@ impl Cluster {
         let _slot = CLUSTER_SLOTS.acquire().await?;
         let folder = fresh_folder(name).await?;
         let etcd = Etcd::start_small(settings.etcd_quota);
-        let (etcd, kafka, s3) = tokio::try_join!(etcd, Kafka::start(), S3::start())?;
+        let (etcd, kafka, s3) =
+            tokio::try_join!(etcd, Broker::start(settings.has_own_broker), S3::start())?;
         s3.create_bucket(BUCKET)?;
         let target = etcd.endpoint().trim_start_matches("http://").to_owned();
         let etcd_of_one = Proxy::start(target).await?;
         let (nodes, log) = (BTreeMap::new(), OnceCell::new());
+        let topic = format!("ax.changes.{name}");
         let mut cluster =
-            Self { nodes, etcd, kafka, s3, etcd_of_one, log, settings, folder, _slot };
+            Self { nodes, etcd, kafka, topic, s3, etcd_of_one, log, settings, folder, _slot };
         cluster.write_config()?;
         for name in ROLES {
             cluster.start_role(name, ax::binary().await?)?;
@@ -139,7 +153,7 @@ impl Cluster {
     pub async fn restart(&mut self, name: &str) -> anyhow::Result<()> {
         match name {
             "etcd" => self.etcd.restart().await,
-            "kafka" => self.kafka.restart().await,
+            "kafka" => self.kafka.own()?.restart().await,
             "s3" => self.s3.restart().await,
             _ => {
                 self.spawn_again(name)?;
@@ -173,7 +187,7 @@ impl Cluster {
     pub fn process(&mut self, name: &str) -> anyhow::Result<&mut Process> {
         match name {
             "etcd" => Ok(self.etcd.process()),
-            "kafka" => Ok(self.kafka.process()),
+            "kafka" => Ok(self.kafka.own()?.process()),
             "s3" => Ok(self.s3.process()),
             _ => {
                 let node = self.nodes.get_mut(name);
@@ -191,9 +205,9 @@ impl Cluster {
     /// before it was flushed; then it starts again.
     pub async fn lose_end_of_stream(&mut self, ends: &[u64]) -> anyhow::Result<()> {
         for (shard, end) in (0..).zip(ends) {
-            self.kafka.lose_end(TOPIC, shard, *end)?;
+            self.kafka.own()?.lose_end(&self.topic, shard, *end)?;
         }
-        self.kafka.restart().await
+        self.kafka.own()?.restart().await
     }
 
     /// The way to etcd of the one role that [`Settings::cut_off`] names.
@@ -208,7 +222,7 @@ impl Cluster {
 
     /// Where the Kafka broker keeps the topic's files.
     pub fn topic_files(&self) -> PathBuf {
-        self.kafka.logs()
+        self.kafka.get().logs()
     }
 
     /// Where a role keeps what it has on its own disk.
@@ -228,7 +242,7 @@ impl Cluster {
 
     /// How to reach the change stream, as the cluster itself does.
     pub fn stream(&self) -> KafkaConfig {
-        KafkaConfig::new(self.kafka.bootstrap(), TOPIC, self.settings.shards)
+        KafkaConfig::new(self.kafka.get().bootstrap(), &self.topic, self.settings.shards)
     }
 
     /// The change stream, read and written as by the cluster itself.
@@ -333,7 +347,7 @@ impl Cluster {
     }
 
     fn write_config(&self) -> anyhow::Result<()> {
-        let text = config::roles(&self.settings, &self.etcd, &self.kafka, &self.s3);
+        let text = config::roles(&self.settings, &self.etcd, &self.stream(), &self.s3);
         fs::write(self.config_path(), text).context("write the configuration")
     }
 }

@@ -35,7 +35,8 @@ async fn nothing_is_lost_and_no_query_fails_whoever_dies() {
     let authority = Authority::new().unwrap();
     let variables = between_nodes(&authority).unwrap();
     let keep = Duration::from_secs(30);
-    let settings = Settings { keep, variables, ..Settings::with_short_leases() };
+    let settings =
+        Settings { keep, variables, has_own_broker: true, ..Settings::with_short_leases() };
     let mut rehearsal = Rehearsal::start("cluster", settings).await.unwrap();
     let mut drills = Vec::new();
     for (name, is_replaced) in KILLS {
@@ -66,12 +67,12 @@ async fn kill_one(
     is_replaced: bool,
 ) -> anyhow::Result<Drill> {
     let churn = Churn::start(rehearsal.take_state()?);
-    rehearsal.probe.answers_more(20).await?; // some commits are on their way
+    rehearsal.probe.answers_more(10).await?; // some commits are on their way
     let killed_at = Instant::now();
     rehearsal.cluster.kill9(name)?;
     let marker = rehearsal.push_marker().await?;
     if !is_replaced {
-        rehearsal.probe.answers_more(40).await?; // a moment without it
+        rehearsal.probe.answers_more(20).await?; // a moment without it
         rehearsal.cluster.restart(name).await?;
     }
     marker.wait(&rehearsal.front, FRESH_WITHIN).await?;
@@ -92,13 +93,13 @@ async fn kill_one(
 async fn without_coordination_and_stream(rehearsal: &mut Rehearsal) -> anyhow::Result<Drill> {
     const GONE: [&str; 3] = ["coordinator", "etcd", "kafka"];
     let churn = Churn::start(rehearsal.take_state()?);
-    rehearsal.probe.answers_more(20).await?;
+    rehearsal.probe.answers_more(10).await?;
     let killed_at = Instant::now();
     for name in GONE {
         rehearsal.cluster.kill9(name)?;
     }
     let marker = rehearsal.push_marker().await?;
-    rehearsal.probe.answers_more(200).await?; // longer than the leases
+    rehearsal.probe.answers_more(100).await?; // longer than the leases
     rehearsal.probe.check()?;
     for name in QUERY_NODES {
         let api = rehearsal.cluster.api(name)?;

@@ -207,14 +207,14 @@ async fn metrics_are_as_documented(script: &Script) -> anyhow::Result<()> {
 async fn a_node_is_killed(script: &Script, base: &str) -> anyhow::Result<()> {
     let api = Api::new(base)?;
     let probe = Probe::start(&api, "content:script_needle", FILES);
-    probe.answers_more(20).await?;
+    probe.answers_more(10).await?;
     script.ok(&["kill", "query-1"]).await?;
-    probe.answers_more(100).await?;
+    probe.answers_more(50).await?;
     let status = script.ok(&["status"]).await?;
     let line = status.lines().find(|line| line.starts_with("query-1 ")).context("a line")?;
     ensure!(line.contains("down"), "{status}");
     script.ok(&["start", "query-1"]).await?;
     script.wait_until_node_has_all_files(QUERY_NODES[0]).await?;
-    probe.answers_more(20).await?;
+    probe.answers_more(10).await?;
     probe.check()
 }

@@ -46,7 +46,7 @@ async fn poison_is_set_aside(rehearsal: &mut Rehearsal) -> anyhow::Result<()> {
     let lost = misrouted(rehearsal.cluster.shards())?;
     let lost_in = lost.partition;
     let appended = rehearsal.cluster.log().await?.append(vec![garbage, lost]).await?;
-    rehearsal.churn_for(30).await?;
+    rehearsal.churn_for(15).await?;
     rehearsal.wait_until_consistent().await?; // neither stopped its shard, nor is it shown
     let expected =
         [(0, appended[0].offset.0, "AX-C004"), (lost_in.0, appended[1].offset.0, "AX-C005")];

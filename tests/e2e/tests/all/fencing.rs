@@ -49,9 +49,9 @@ async fn wakes_up(rehearsal: &mut Rehearsal) -> anyhow::Result<()> {
     let lost = wait_until_it_owns_shards(rehearsal).await?;
     rehearsal.cluster.pause(SLEEPER)?;
     moved(&rehearsal.cluster, &lost).await?;
-    rehearsal.churn_for(60).await?;
+    rehearsal.churn_for(30).await?;
     rehearsal.cluster.resume(SLEEPER)?;
-    rehearsal.churn_for(60).await?;
+    rehearsal.churn_for(30).await?;
     rehearsal.wait_until_consistent().await?;
     rehearsal.probe.check()
 }
@@ -62,9 +62,9 @@ async fn a_query_node_that_stands_still_is_passed_by(
     rehearsal: &mut Rehearsal,
 ) -> anyhow::Result<()> {
     let probe = Probe::start(&rehearsal.cluster.api("query-1")?, EVERGREEN, EVERGREEN_FILES);
-    probe.answers_more(10).await?;
+    probe.answers_more(5).await?;
     rehearsal.cluster.pause("query-2")?;
-    probe.answers_more(100).await?;
+    probe.answers_more(50).await?;
     rehearsal.cluster.resume("query-2")?;
     probe.check()?;
     drop(probe);

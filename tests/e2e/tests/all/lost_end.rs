@@ -19,7 +19,11 @@ const PUSHES: u64 = 10;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_kafka_lost_is_emitted_and_indexed_again() {
     // No role is killed here, so no lease needs to expire.
-    let settings = Settings { lease_ttl: Duration::from_secs(60), ..Settings::default() };
+    let settings = Settings {
+        lease_ttl: Duration::from_secs(60),
+        has_own_broker: true,
+        ..Settings::default()
+    };
     let mut cluster = Cluster::start("lost-end", settings).await.unwrap();
     let front = cluster.front().unwrap();
     let repo = GitRepo::init(cluster.repos().join("steady"), "steady").await.unwrap();

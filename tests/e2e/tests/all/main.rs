@@ -15,6 +15,7 @@ mod cluster_script;
 mod connections;
 mod containers;
 mod damage;
+mod documents;
 mod fencing;
 mod full_etcd;
 mod history_search;

@@ -292,7 +292,7 @@ fn path_with_failing_perf(folder: &Path) -> anyhow::Result<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs Linux perf and permission to sample; run it with --ignored"]
+#[ignore = "needs a working perf"]
 async fn cpu_profile_is_drawn_as_a_flame_graph() {
     let setup = Setup::start(&[]).await.unwrap();
     let args = ["inspect", setup.server.api().base(), "--seconds", "1", "-o", "f.svg"];

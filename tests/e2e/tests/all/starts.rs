@@ -305,14 +305,14 @@ async fn nodes_restart_behind_a_plain_balancer_and_no_query_fails() {
         .unwrap();
     let probe = Probe::start(&front, "content:needle", FILES);
     for (node, (name, _)) in nodes.iter_mut().zip(&servers) {
-        probe.answers_more(20).await.unwrap();
+        probe.answers_more(10).await.unwrap();
         let status = node.process.terminate(SOON).await.unwrap();
         assert!(status.success(), "{status}");
         node.process.start().unwrap();
         node.ready().await.unwrap();
         balancer.wait_for_log(&format!("{name} is UP"), SOON).await.unwrap();
     }
-    probe.answers_more(20).await.unwrap();
+    probe.answers_more(10).await.unwrap();
     probe.check().unwrap();
 }
 

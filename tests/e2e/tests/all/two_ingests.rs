@@ -119,7 +119,7 @@ async fn is_right(repo: &GitRepo, log: &KafkaLog, store: &Store, folder: &Path) 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_a_former_process_appends_last_does_not_stay() -> Result<()> {
-    let (etcd, kafka) = tokio::try_join!(Etcd::start(), Kafka::start())?;
+    let (etcd, kafka) = tokio::try_join!(Etcd::start(), Kafka::shared())?;
     let way_of_first = Proxy::start(etcd.endpoint().trim_start_matches("http://")).await?;
     let log = Arc::new(KafkaLog::connect(KafkaConfig::new(kafka.bootstrap(), "changes", 1)).await?);
     let folder = tempfile::tempdir()?;

@@ -7,6 +7,7 @@ pub use cut::cut;
 use std::fs;
 use std::path::PathBuf;
 use tempfile::TempDir;
+use tokio::sync::OnceCell;
 
 use crate::scripts::{self, READY_WITHIN};
 use crate::server::{Server, Sign};
@@ -33,6 +34,13 @@ impl Kafka {
     pub async fn start() -> anyhow::Result<Self> {
         let port = free_port()?;
         Self::start_on(port, port).await
+    }
+
+    /// Returns the broker that this program's tests share, each with its own topic. It runs until the
+    /// program exits. A test that stops or pauses a broker must start its own.
+    pub async fn shared() -> anyhow::Result<&'static Self> {
+        static BROKER: OnceCell<Kafka> = OnceCell::const_new();
+        BROKER.get_or_try_init(Self::start).await
     }
 
     /// Starts one with a setting of its own, as `min.insync.replicas=3`.

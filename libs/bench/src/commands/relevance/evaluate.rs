@@ -53,7 +53,7 @@ pub fn results(corpus: &Corpus, questions: &[Question], setting: &Setting) -> Re
     let all: Vec<&Question> = questions.iter().collect();
     let progress = Progress::of("running queries", all.len() as u64);
     Ok(Results {
-        ax: env!("CARGO_PKG_VERSION").to_owned(),
+        ax: ax_common::version::current().to_owned(),
         corpus: corpus.identity.clone(),
         num_files: corpus.files.len() as u64,
         parameters: setting.clone(),

@@ -139,7 +139,7 @@ fn half(args: &RunArgs) -> Result<Option<Half>> {
 
 fn query_server(url: &str, questions: &[Question]) -> Result<Results> {
     Ok(Results {
-        ax: env!("CARGO_PKG_VERSION").to_owned(),
+        ax: ax_common::version::current().to_owned(),
         corpus: "server".to_owned(), // a server does not report which files it has indexed
         num_files: 0,
         parameters: Setting::new(),

@@ -196,12 +196,14 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 2_000, failure_persistence: None, ..Default::default() })]
 
         #[test]
+        #[ignore = "needs AVX2"]
         fn lines_are_those_of_the_automaton(
             parts in vec(select(PARTS), 1..5),
             text in vec(prop_oneof![40 => select(PIECES), 1 => select(UNUSUAL)], 0..300),
         ) {
             let (regex, text) = (format!("(?m){}", parts.concat()), text.concat());
-            let Some(streams) = streams(&regex) else { return Ok(()) };
+            // Proptest fails if it has to reject too many cases.
+            let streams = streams(&regex).ok_or(TestCaseError::reject("unsupported regex"))?;
             let automaton = Regex::new(&regex).unwrap();
             let ends = |within: Range<usize>| {
                 let mut start = within.start;
@@ -221,10 +223,8 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_beyond_ascii_or_long_is_in_doubt() {
-        if pulp::x86::V3::try_new().is_none() {
-            return;
-        }
+    #[ignore = "needs AVX2"]
+    fn only_non_ascii_and_long_lines_are_in_doubt() {
         let of = |regex, text: &str| findings(&streams(regex).unwrap(), text.as_bytes());
         use Finding::{Doubt, Line};
         assert_eq!(of(r"\w+;", "a;\nb\né\nc;"), [Line(2), Doubt(5..8), Line(10)]);

@@ -74,7 +74,7 @@ fn every_workload_stays_within_the_bounds_of_the_model() {
 #[test]
 fn so_it_does_with_other_parameters() {
     let mut dice = Dice(7);
-    for seed in 0..6 {
+    for seed in 0..ax_harness::quick_or_full(1, 6) {
         let policy = MergePolicy {
             fan_in: 4 + dice.below(12) as usize,
             floor_bytes: 1 << (20 + dice.below(4)),

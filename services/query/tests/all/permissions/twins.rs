@@ -145,7 +145,7 @@ async fn answers(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_reader_cannot_tell_whether_there_are_other_repositories() {
-    let (wanted, began) = (size("AX_CASES", 1800), Instant::now());
+    let (wanted, began) = (size("AX_CASES", ax_harness::quick_or_full(600, 1800)), Instant::now());
     let (mut done, mut answered, mut late, mut controls, mut seen_by_admins) = (0, 0, 0, 0, 0);
     for seed in size("AX_SEED", 1).. {
         let mut dice = Dice(rand_chacha::ChaCha8Rng::seed_from_u64(seed as u64));

@@ -66,7 +66,7 @@ impl BackendError {
 }
 
 /// Connects to the coordination store.
-pub async fn coordination(config: &Config) -> Result<Arc<dyn Coordination>, BackendError> {
+pub(crate) async fn coordination(config: &Config) -> Result<Arc<dyn Coordination>, BackendError> {
     let failed = |error: ax_coordination::CoordinationError| {
         BackendError::new(error.code(), "coordination", &error, error.is_retryable())
     };
@@ -110,7 +110,10 @@ fn etcd_tls(section: &CoordinationConfig) -> Result<EtcdTls, BackendError> {
 }
 
 /// Connects to the change stream.
-pub async fn changes(config: &Config, shards: u32) -> Result<Arc<dyn ChangeLog>, BackendError> {
+pub(crate) async fn changes(
+    config: &Config,
+    shards: u32,
+) -> Result<Arc<dyn ChangeLog>, BackendError> {
     let failed = |error: ax_changes::LogError| {
         BackendError::new(error.code(), "change stream", &error, error.is_retryable())
     };
@@ -123,7 +126,7 @@ pub async fn changes(config: &Config, shards: u32) -> Result<Arc<dyn ChangeLog>,
 }
 
 /// Opens the embedded change stream in the data directory.
-pub async fn embedded_changes(
+pub(crate) async fn embedded_changes(
     config: &Config,
     shards: u32,
 ) -> Result<Arc<EmbeddedLog>, BackendError> {
@@ -136,7 +139,7 @@ pub async fn embedded_changes(
 
 /// Opens and probes the object store, and fails if it does not honour conditional writes. While the
 /// store is unavailable, the probe is retried for `store.retry_seconds`.
-pub async fn store(config: &Config) -> Result<Store, BackendError> {
+pub(crate) async fn store(config: &Config) -> Result<Store, BackendError> {
     let store = unprobed_store(config)?;
     let until = Instant::now() + Duration::from_secs(config.store.retry_seconds);
     // Retry at least once, even if the first attempt used up the whole retry period.
@@ -225,7 +228,7 @@ fn absolute(path: &Path) -> PathBuf {
 
 /// Restores the cluster's shape from the object store if the coordination store has lost it. Must
 /// be called before [`initialise_cluster`].
-pub async fn restore_shape(cluster: &Cluster, store: &Store) -> Result<(), BackendError> {
+pub(crate) async fn restore_shape(cluster: &Cluster, store: &Store) -> Result<(), BackendError> {
     let restored = Replicator::new(cluster.clone(), store.clone()).restore_shape().await;
     restored.map_err(|error| {
         BackendError::new(error.code(), "the cluster's shape", &error, error.is_retryable())
@@ -233,7 +236,10 @@ pub async fn restore_shape(cluster: &Cluster, store: &Store) -> Result<(), Backe
 }
 
 /// Initialises the cluster, or joins the existing one. Fails if the shard count does not match.
-pub async fn initialise_cluster(cluster: &Cluster, shards: u32) -> Result<Shape, BackendError> {
+pub(crate) async fn initialise_cluster(
+    cluster: &Cluster,
+    shards: u32,
+) -> Result<Shape, BackendError> {
     let wanted =
         Shape { id: uuid::Uuid::new_v4().to_string(), generation: Generation::FIRST.0, shards };
     cluster.form(wanted).await.map_err(|error| match error {
@@ -251,7 +257,7 @@ pub async fn initialise_cluster(cluster: &Cluster, shards: u32) -> Result<Shape,
 
 /// Returns the shape of an existing cluster. Initialisation is left to the other roles, because
 /// they first restore the shape from the object store.
-pub async fn existing_shape(cluster: &Cluster, shards: u32) -> Result<Shape, BackendError> {
+pub(crate) async fn existing_shape(cluster: &Cluster, shards: u32) -> Result<Shape, BackendError> {
     let what = "the cluster's shape";
     let known = cluster
         .shape()

@@ -11,7 +11,7 @@ use ax_tls::{CertificateFiles, PeerCertificates, Port};
 use std::{sync::Arc, time::Duration};
 
 /// Connects to the quorum's leader.
-pub async fn connect(config: &Config) -> Result<Arc<dyn Coordination>, BackendError> {
+pub(crate) async fn connect(config: &Config) -> Result<Arc<dyn Coordination>, BackendError> {
     let config = client_config(config).map_err(|fault| BackendError { fault, retryable: false })?;
     match QuorumClient::connect(config).await {
         Ok(client) => Ok(Arc::new(client)),

@@ -57,7 +57,7 @@ pub fn routes(config: &Config, cluster: &Cluster, plugins: &Plugins) -> Router {
 }
 
 /// Binds `ingest.history_listen`, and returns a future that serves `routes` there over mutual TLS.
-pub async fn listen(
+pub(crate) async fn listen(
     config: &Config,
     routes: Router,
 ) -> Result<impl Future<Output = ()> + use<>, CodedError> {

@@ -11,6 +11,7 @@ use ax_model::CodedError;
 use ax_plugins::{Compiler, HostSettings, Plugins, State, World};
 use ax_store::Store;
 use bytes::Bytes;
+use futures::FutureExt as _;
 use std::sync::Arc;
 use tokio::sync::watch;
 
@@ -22,8 +23,8 @@ pub fn start(config: &Config, store: &Store, cluster: &Cluster, worlds: &[World]
     let compiler = Compiler::new(config.cluster.data.join("compiled"), &policy, threads);
     let plugins =
         Plugins::new(store.clone(), HostSettings { policy, compiler, worlds: worlds.to_vec() });
-    tokio::spawn(plugins.clone().follow());
-    tokio::spawn(report::run(plugins.clone(), cluster.clone()));
+    tokio::spawn(plugins.clone().follow().boxed());
+    tokio::spawn(report::run(plugins.clone(), cluster.clone()).boxed());
     plugins
 }
 

@@ -6,7 +6,7 @@
 mod history;
 mod ready;
 
-pub use ready::wait_until_indexed;
+pub(crate) use ready::wait_until_indexed;
 
 use ax_model::{Code, CodedError};
 use gix::{ObjectId, actor::Signature, objs::tree::EntryKind};

@@ -15,7 +15,7 @@ const MAX_WAIT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// Waits for the repositories at `paths`, which [`super::prepare`] returned.
-pub async fn wait_until_indexed(cluster: &Cluster, node: &QueryNode, paths: &[String]) {
+pub(crate) async fn wait_until_indexed(cluster: &Cluster, node: &QueryNode, paths: &[String]) {
     let names = REPOSITORIES.iter().map(|(name, _)| *name);
     let names: Vec<&str> =
         names.filter(|name| paths.iter().any(|path| path.ends_with(name))).collect();

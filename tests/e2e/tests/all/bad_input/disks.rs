@@ -77,7 +77,7 @@ fn flip_all(folder: &Path) -> anyhow::Result<usize> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs permission to mount a tmpfs; run it as root with --ignored"]
+#[ignore = "needs permission to mount a file system"]
 async fn a_full_disk_stops_nothing_but_writing() {
     let folder = tempfile::tempdir().unwrap();
     let disk = Disk::mount(folder.path().join("disk")).await.unwrap();

@@ -229,10 +229,9 @@ async fn repository_that_asks_for_credentials_is_hidden_without_a_listing() {
 /// `AX_SEED` selects another sequence of events.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn random_events_between_listings_leak_nothing() {
-    let seed =
-        std::env::var_os("AX_SEED").map_or(1, |seed| seed.to_string_lossy().parse().unwrap());
+    let seed = ax_harness::seed();
     let (mut world, mut random) = (World::start().await, StdRng::seed_from_u64(seed));
-    for step in 0..30 {
+    for step in 0..ax_harness::quick_or_full(12, 30) {
         let (id, event) = (random.random_range(0..NUM_REPOS), random.random_range(0..8));
         println!("seed {seed}, step {step}: event {event} for repository {id}");
         match event {

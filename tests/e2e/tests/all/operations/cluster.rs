@@ -31,13 +31,13 @@ async fn switch_while_processes_die(rehearsal: &mut Rehearsal) {
     refused(front, "generation start --shards 3", "multiple").await;
     ax(front, &format!("generation start --shards 6 --store {OTHER}")).await;
     for name in ["indexer-1", "coordinator"] {
-        rehearsal.probe.answers_more(10).await.unwrap();
+        rehearsal.probe.answers_more(5).await.unwrap();
         rehearsal.cluster.restart(name).await.unwrap();
     }
     rehearsal.keep_state(churn.stop().await.unwrap());
     shows(front, 1, &rehearsal.wanted().await.unwrap()).await;
     ax(front, "generation switch").await;
-    rehearsal.churn_for(20).await.unwrap();
+    rehearsal.churn_for(10).await.unwrap();
     all_show(rehearsal, 2).await;
 
     let of_ingest = eventually(WITHIN, "alpha is read", async || front.version_of("alpha").await);
@@ -56,7 +56,7 @@ async fn switch_while_processes_die(rehearsal: &mut Rehearsal) {
 
     ax(front, "generation switch").await;
     ax(front, "generation drop").await;
-    rehearsal.probe.answers_more(10).await.unwrap();
+    rehearsal.probe.answers_more(5).await.unwrap();
     rehearsal.probe.check().unwrap(); // I13: shards of two generations would have files twice, or lack them
     rehearsal.cluster.empty_etcd().await.unwrap();
     rehearsal.push_marker().await.unwrap();

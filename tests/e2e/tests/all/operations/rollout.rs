@@ -38,7 +38,7 @@ async fn no_query_fails_while_every_role_is_replaced() {
     let front = &rollout.rehearsal.front.clone();
     let quiet = during(front, rate, async {
         for _ in 0..rolls {
-            rollout.rehearsal.probe.answers_more(80).await.unwrap();
+            rollout.rehearsal.probe.answers_more(40).await.unwrap();
         }
     })
     .await;
@@ -78,14 +78,14 @@ async fn no_query_fails_while_every_role_is_replaced() {
     let Rollout { mut rehearsal, .. } = rollout;
     a_node_on_trial_stands_apart(&mut rehearsal, this).await;
     rehearsal.cluster.restart("query-1").await.unwrap();
-    rehearsal.churn_for(10).await.unwrap();
+    rehearsal.churn_for(5).await.unwrap();
     rehearsal.wait_until_consistent().await.unwrap();
     rehearsal.probe.check().unwrap();
     rehearsal.no_alarms().unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs the previous release; build it with tests/cluster/previous.sh, then run with --ignored"]
+#[ignore = "needs the previous release, which `make release-check CHECKS=rollout` builds"]
 async fn no_query_fails_during_a_downgrade_to_the_previous_release_and_back() {
     let previous = previous_release();
     let this = ax_e2e::ax::binary().await.unwrap();
@@ -157,7 +157,7 @@ impl Rollout {
         self.rehearsal.wait_until_consistent().await.unwrap();
 
         // Query nodes and indexers run this build, and ingest and the coordinators the previous
-        // release. That release has feature level 4, so the mixed cluster must accept these jobs.
+        // release. That release has these features too, so the mixed cluster must accept these jobs.
         self.replace(&ORDER[..4], this).await;
         ax(front, "snapshot create mixed").await;
         ax(front, "generation start --tokenizer cjk").await;

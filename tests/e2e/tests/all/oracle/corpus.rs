@@ -18,8 +18,6 @@ pub const SAMPLE: &str = "sample/";
 pub const BULK: &str = "crates/";
 
 const NUM_SAMPLED: usize = 100;
-/// Files taken from crates.
-const NUM_FILES: usize = 3_000;
 /// A pattern such as `.` matches at every character, and all of them are listed.
 const MAX_FILE_BYTES: u64 = 8 << 10;
 
@@ -52,9 +50,10 @@ impl Corpus {
         let mut files = candidates().await?;
         // An order that mixes crates; by path within equal hashes.
         files.sort_by_cached_key(|(name, _)| (fnv(name), name.clone()));
+        let num_files = ax_harness::quick_or_full(600, 3_000);
         let mut paths = Vec::new();
         for (name, source) in files {
-            if paths.len() == NUM_FILES {
+            if paths.len() == num_files {
                 break;
             }
             let bytes = fs::read(&source)?;
@@ -67,7 +66,7 @@ impl Corpus {
                 paths.push(path);
             }
         }
-        ensure!(paths.len() == NUM_FILES, "only {} files of crates", paths.len());
+        ensure!(paths.len() == num_files, "only {} files of crates", paths.len());
         for (path, bytes) in edges::files() {
             put(&root, path, &bytes)?;
             put(&unix_root, path, &with_line_feeds(&bytes)?)?;

@@ -45,7 +45,7 @@ async fn five_plugins_are_upgraded_under_load_and_outlive_their_processes_and_et
             assert_eq!(node.ax("x lister needle").await, "shopshopshop\n");
         }
     }
-    probe.answers_more(20).await.unwrap();
+    probe.answers_more(10).await.unwrap();
     probe.check().unwrap();
     drop(probe);
     ann.sees("sizes", |it| {

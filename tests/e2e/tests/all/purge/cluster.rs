@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn secret_is_erased_from_every_disk_the_topic_and_the_bucket() {
     let variables = vec![("AX_INGEST__POLL_REMOTE_SECONDS", "1".to_owned())];
-    let settings = Settings { variables, shards: 2, ..Settings::default() };
+    let settings = Settings { variables, shards: 2, has_own_broker: true, ..Settings::default() };
     let mut cluster = Cluster::start("purge", settings).await.unwrap();
     let api = &cluster.api("query-1").unwrap();
     let repo = repo_with_files(&cluster.repos(), "shop").await;
