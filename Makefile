@@ -67,7 +67,7 @@ test: ## Test every feature, with real Kafka, etcd and S3 servers and Chromium: 
 	@tests/run.sh $(ARGS)
 
 check: precheck clippy ## Check formatting, lints, unit tests and repository conventions
-	@tests/run.sh :unit tidy
+	tools/cargo.sh test --workspace --lib --bins --test tidy
 
 release-check: install $(if $(AX_BIN),,dist) ## Run the slow checks; CHECKS="fuzz image ..." selects a subset, AX_BIN sets the binary
 	@$(if $(AX_BIN),AX_BIN=$(AX_BIN),AX_BIN=$(DIST) MAX_MB=$(MAX_MB)) tests/release_check.sh $(CHECKS)

@@ -26,7 +26,8 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/run.sh", description=__doc__)
     parser.add_argument("only", nargs="*", metavar="PROGRAM", help="part of a program's name, such as libs/engine")
     parser.add_argument("--full", action="store_true", help="also run the further seeds, sizes and backends")
-    parser.add_argument("--seed", type=int, default=1, help="seed of the property tests and the simulation (default: 1)")
+    seed = os.environ.get("AX_SEED") or os.environ.get("PROPTEST_RNG_SEED") or "1"
+    parser.add_argument("--seed", type=int, default=seed, help="seed of the randomised tests (default: 1)")
     options = parser.parse_args()
     if not 0 <= options.seed < 2**63:
         parser.error("--seed must be between 0 and 2^63 - 1")
@@ -63,6 +64,9 @@ def run_program(executor: Executor, job: Job, is_full: bool, results: list[Resul
     executor.run(job, record)
     for prefix, tests in deferred.items():
         executor.run(replace(job, command=[*prefix, *job.command, "--ignored", "--exact", *tests]), results.append)
+        # libtest succeeds if a name matches no test.
+        missing = set(tests) - {result.test for result in results if result.program == job.name}
+        results += [Result(job.name, test, "failed", detail="The test did not run.") for test in sorted(missing)]
 
 
 def run_all(executor: Executor, jobs: list[Job], is_full: bool) -> list[Result]:

@@ -43,3 +43,7 @@ class JobTest(unittest.TestCase):
         script = f"""if [ "$*" = "--ignored --exact a" ]; then {event("ok")}; else {event("ignored", "repetition")}; fi"""
         self.assertEqual(run(script, END), [("a", "skipped")])
         self.assertEqual(run(script, END, is_full=True), [("a", "passed")])
+
+    def test_repetition_that_does_not_run_fails(self) -> None:
+        script = f"""[ -n "$*" ] || {event("ignored", "repetition")}"""
+        self.assertEqual(run(script, END, is_full=True), [("a", "failed")])

@@ -27,7 +27,7 @@ build package   | CA certificates     | has_certificates      | ca-certificates 
 dist package    | binutils            | has objcopy readelf   | binutils                | binutils           | binutils
 dist            | json_pp             | has json_pp           | perl                    | perl-JSON-PP       | perl
 package         | dpkg-dev            | has_dpkg_dev          | dpkg-dev                | -                  | -
-tools clouds package | Python 3       | has python3           | python3                 | python3            | python
+tools clouds package | Python 3.10 or newer | has_python      | python3                 | python3            | python
 tools sshd https | git                | has git               | git                     | git                | git
 tools           | ripgrep             | has rg                | ripgrep                 | ripgrep            | ripgrep
 tools           | curl                | has curl              | curl                    | curl               | curl
@@ -92,6 +92,7 @@ has_node() { has npm && version_at_least "$node_version" "$(node --version)"; }
 # Unlike -version, -fullversion does not start a JVM.
 has_java() { version_at_least "$kafka_java" "$(java -fullversion 2>&1 | sed -n 's/.*full version//p')"; }
 has_kafka_or_maven() { [ -d "$kafka_jars" ] || has mvn; }
+has_python() { python3 -c 'import sys; sys.exit(sys.version_info < (3, 10))'; }
 has_module() { python3 -c "import $1"; }
 has_aiosmtpd() { "$sysroot/usr/bin/python3" -c 'import aiosmtpd'; }
 has_dpkg_dev() { uses_apt && has dpkg-shlibdeps; }

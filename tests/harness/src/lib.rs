@@ -34,7 +34,7 @@ pub use kafka::{Kafka, cut};
 pub use ports::free_port;
 pub use process::{Process, Spec};
 pub use proxy::{Fault, Proxy};
-pub use run_options::{quick_or_full, seed};
+pub use run_options::{quick_or_full, seed, seeds};
 pub use s3::S3;
 pub use server::Server;
 pub use tokens::TokenServer;

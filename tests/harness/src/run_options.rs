@@ -11,3 +11,10 @@ pub fn seed() -> u64 {
     let seed = std::env::var_os("AX_SEED");
     seed.map_or(1, |text| text.to_string_lossy().parse().expect("AX_SEED must be a number"))
 }
+
+/// Returns `count` consecutive seeds, which start at 0 by default. Up to 100 of them differ from
+/// those of a run with another [`seed`].
+pub fn seeds(count: u64) -> std::ops::Range<u64> {
+    let first = seed().wrapping_sub(1) % (1 << 48) * 100;
+    first..first + count
+}

@@ -1,6 +1,6 @@
 //! The simulation tests that every change must pass.
 
-use ax_harness::{quick_or_full, seed};
+use ax_harness::quick_or_full;
 use std::process::Command;
 
 fn simulate(arguments: &str) {
@@ -10,10 +10,10 @@ fn simulate(arguments: &str) {
     assert!(output.status.success(), "simulate {arguments}\n{printed}{errors}");
 }
 
-/// Returns the arguments for a range of seeds. Runs with different seeds get disjoint ranges.
+/// Returns the arguments for a range of seeds.
 fn seeds(quick: u64, full: u64) -> String {
-    let from = 1 + seed().wrapping_sub(1) % (1 << 48) * 100;
-    format!("seeds {} --from {from}", quick_or_full(quick, full))
+    let count = quick_or_full(quick, full);
+    format!("seeds {count} --from {}", ax_harness::seeds(count).start + 1)
 }
 
 #[test]

@@ -304,7 +304,7 @@ fn random_regexes_match_the_same_lines_as_the_regex_crate() {
     let scaled = |full: usize| full * num_batches as usize / BATCHES as usize;
     let mut seen = HashSet::new();
     let (mut num_matched, mut num_planned) = (0, 0);
-    for seed in 0..num_batches {
+    for seed in ax_harness::seeds(num_batches) {
         let mut random = Random(seed);
         let mut root = || Tree::All((0..3).map(|_| Tree::random(&mut random, 3)).collect());
         let trees: Vec<Tree> = (0..REGEXES * 3 / 2).map(|_| root()).collect();

@@ -135,7 +135,7 @@ impl Fixture {
 #[tokio::test]
 async fn no_blob_goes_that_a_record_names() {
     let (num_seeds, mut num_swept) = (ax_harness::quick_or_full(15, 60), 0);
-    for seed in 0..num_seeds {
+    for seed in ax_harness::seeds(num_seeds) {
         let mut fixture = Fixture::new(seed);
         let mut writers = [fixture.writer(), fixture.writer()];
         let mut collectors = [Collector::Idle, Collector::Idle];

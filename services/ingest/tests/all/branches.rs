@@ -98,7 +98,7 @@ fn step(repo: &Repo, random: &mut StdRng, n: u32) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn whatever_happens_to_branches_the_index_shows_what_git_does() {
-    for seed in (ax_harness::seed()..).take(ax_harness::quick_or_full(2, 6)) {
+    for seed in ax_harness::seeds(ax_harness::quick_or_full(2, 6)) {
         let mut random = StdRng::seed_from_u64(seed);
         let repo = repository();
         let fixture = Fixture::new(repo.path());

@@ -51,4 +51,5 @@ mod terminal;
 mod tutorials;
 mod two_ingests;
 mod typed;
+mod version;
 mod waiting;

@@ -147,10 +147,10 @@ async fn answers(
 async fn a_reader_cannot_tell_whether_there_are_other_repositories() {
     let (wanted, began) = (size("AX_CASES", ax_harness::quick_or_full(600, 1800)), Instant::now());
     let (mut done, mut answered, mut late, mut controls, mut seen_by_admins) = (0, 0, 0, 0, 0);
-    for seed in size("AX_SEED", 1).. {
+    for (round, seed) in (size("AX_SEED", 1)..).enumerate() {
         let mut dice = Dice(rand_chacha::ChaCha8Rng::seed_from_u64(seed as u64));
         let world = dice.world();
-        let has_two_nodes = seed % 4 == 2;
+        let has_two_nodes = round % 4 == 1;
         let whole = Side::start(&world, &Vec::from_iter(&world.repos), has_two_nodes).await;
         for person in 0..PEOPLE {
             let reader = dice.reader(person);
