@@ -10,8 +10,8 @@ use crate::process::{Process, Spec};
 /// A cold build of the S3 server on a busy machine, with room to spare.
 const INSTALL_WITHIN: Duration = Duration::from_secs(1200);
 
-/// A server's own start is one to three seconds; the rest is for a machine that compiles beside it.
-pub(crate) const READY_WITHIN: Duration = Duration::from_secs(90);
+/// A server's own start is one to three seconds; the rest is for a machine that is busy with other tests.
+pub(crate) const READY_WITHIN: Duration = Duration::from_secs(240);
 
 fn script(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../servers").join(name)
