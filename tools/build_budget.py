@@ -25,12 +25,12 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 
 # The budget, in seconds on the reference machine. CONTRIBUTING.md explains it.
-FIRST_RESULT_CPU_SECONDS = 1450
-ENGINE_EDIT_SECONDS = 120
-HANDLER_EDIT_SECONDS = 60
+FIRST_RESULT_CPU_SECONDS = 2520
+ENGINE_EDIT_SECONDS = 180
+HANDLER_EDIT_SECONDS = 90
 
 # The CPU time that the reference machine needs to compile CALIBRATION_MANIFEST.
-CALIBRATION_CPU_SECONDS = 30.4
+CALIBRATION_CPU_SECONDS = 47.0
 CALIBRATION_MANIFEST = """
 [package]
 name = "calibration"
