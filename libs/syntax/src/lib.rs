@@ -8,6 +8,7 @@
 //! - [`IdentifierRules`] finds the name at a position.
 //! - [`StructuralPattern`] finds and rewrites code by its syntax tree.
 //! - [`subwords`] splits identifiers into words.
+//! - [`secrets`] recognises credentials.
 
 mod c_family;
 mod comments_and_strings;
@@ -29,6 +30,7 @@ mod recovery;
 mod rewrite;
 mod rules;
 mod scanners;
+pub mod secrets;
 mod structural;
 mod subwords;
 mod syntax_tree;
