@@ -11,6 +11,10 @@ use crate::grammar::Grammar;
 use crate::languages::{GRAMMARS, MORE_NAMES, USUAL};
 use crate::scanners::{self, scanner_for};
 
+/// Dialects that linguist does not group with their language.
+const DIALECTS: [(&str, &str); 5] =
+    [("HiveQL", "SQL"), ("PLSQL", "SQL"), ("PLpgSQL", "SQL"), ("SQLPL", "SQL"), ("TSQL", "SQL")];
+
 /// A programming or text language. Languages are compared by name.
 #[derive(Debug)]
 pub struct Language {
@@ -42,6 +46,7 @@ impl Language {
     pub fn counts_as(&self, wanted: &Language) -> bool {
         self == wanted
             || self.group == Some(wanted.name)
+            || DIALECTS.contains(&(self.name, wanted.name))
             || (self.is_component() && matches!(wanted.name, "JavaScript" | "TypeScript"))
     }
 

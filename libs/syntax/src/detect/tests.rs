@@ -135,4 +135,7 @@ fn dialects_count_as_their_language() {
         assert!(!counts(component, "tsx"));
     }
     assert!(!counts("vue", "svelte"));
+    for dialect in ["hiveql", "plsql", "plpgsql", "sqlpl", "tsql"] {
+        assert!(counts(dialect, "sql") && !counts("sql", dialect), "{dialect}");
+    }
 }
