@@ -57,7 +57,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             "ConnectionSettings.history",
             r#"#[serde(deserialize_with = "crate::text_or_number")]"#,
         )
-        .boxed(".ax.search.v1.FileMatch.history")
+        .enum_attribute(".ax.search.v1.GapKind", r#"#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)] #[serde(rename_all = "snake_case")]"#).boxed(".ax.search.v1.FileMatch.history")
         .btree_map(".ax.connections")
         .message_attribute(".ax.connections", AS_JSON)
         .message_attribute(".ax.access.v1.Grant", AS_JSON)

@@ -1,5 +1,6 @@
 //! Response types for logs, diffs and blame.
 
+use crate::coverage::Coverage;
 use ax_proto::search::Commit;
 pub use ax_proto::search::{DiffHunk, FileDiff};
 use schemars::JsonSchema;
@@ -40,6 +41,8 @@ pub struct CommitsBody {
     pub commits: Vec<CommitBody>,
     /// Cursor for the next page, or null on the last page. Even an empty page can have a cursor.
     pub next: Option<String>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// One page of the changes in a commit, or between two commits.
@@ -63,6 +66,8 @@ pub struct DiffBody {
     pub files: Vec<FileDiff>,
     /// Cursor for the next page, or null on the last page.
     pub next: Option<String>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// The origin of each line of a file.
@@ -76,6 +81,8 @@ pub struct BlameBody {
     pub blob: String,
     /// Ranges that together cover all lines, in order.
     pub ranges: Vec<BlameRangeBody>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// Consecutive lines that come from one commit.

@@ -17,12 +17,15 @@
 //! 4. Run `make reference`, and explain any behaviour that the types do not show in
 //!    `docs/reference/api.md`. `tests/e2e/tests/all/clients/openapi.rs` calls every
 //!    `GET` by itself, but needs a request for any other method. If the route returns repository
-//!    data, add it to `services/query/tests/all/permissions/world.rs`.
+//!    data, add it to `services/query/tests/all/permissions/world.rs`. Such a response needs a
+//!    `coverage` from `Root::coverage`, and every route needs a row in
+//!    `tests/e2e/tests/all/coverage/rows.rs`.
 
 pub mod access;
 pub mod ask;
 pub mod cluster;
 pub mod connections;
+pub mod coverage;
 mod endpoint;
 pub mod endpoints;
 pub mod error;

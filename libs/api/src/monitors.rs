@@ -1,5 +1,6 @@
 //! Monitors, their events, and saved searches.
 
+use crate::coverage::Coverage;
 use crate::search::{FileBody, MissingBody};
 use ax_common::plural;
 use ax_proto::monitors::{Delivery, Event};
@@ -65,6 +66,9 @@ pub struct MonitorBody {
     pub feed: String,
     /// Why the monitor cannot fire or deliver; empty if it works.
     pub problem: String,
+    /// Reasons why the query probably cannot fire. A list of monitors does not have them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A list of monitors.
@@ -162,6 +166,11 @@ pub struct MonitorPreview {
     pub num_repositories: u64,
     /// The repositories or shards that could not be read.
     pub missing: Vec<MissingBody>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
+    /// Reasons why the query probably cannot fire.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A search to save.

@@ -1,5 +1,6 @@
 //! Response types for symbols, definitions, references, hovers and outlines.
 
+use crate::coverage::Coverage;
 use crate::search::{AdviceBody, MissingBody, ShardBody, StaleBody};
 use ax_model::{Code, CodedError};
 use ax_proto::search::Summary;
@@ -146,6 +147,8 @@ pub struct OutlineBody {
     /// the file was parsed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unparsed: Option<String>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// A definition in an outline.
@@ -318,6 +321,8 @@ pub struct NamesBody {
     /// Suggested search queries, if no definition matches.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<AdviceBody>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 impl From<Summary> for NamesBody {
@@ -325,6 +330,7 @@ impl From<Summary> for NamesBody {
         Self {
             more: summary.more,
             partial: summary.partial,
+            coverage: Coverage::new(&summary.missing),
             missing: summary.missing.into_iter().map(MissingBody::from).collect(),
             stale: summary.stale.into_iter().map(Into::into).collect(),
             shards: summary.shards.into_iter().map(ShardBody::from).collect(),

@@ -1,5 +1,6 @@
 //! Request and response types for repositories and files.
 
+use crate::coverage::Coverage;
 use crate::search::{MissingBody, ShardBody, StaleBody};
 use ax_model::RepositoryFacts;
 use ax_proto::{cluster::IngestProgress, search::SkippedFile};
@@ -139,6 +140,8 @@ pub struct ListBody {
     pub partial: bool,
     /// The shards whose results are missing, with the reason for each.
     pub missing: Vec<MissingBody>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// One page of the files in a repository whose text is not indexed.
@@ -154,6 +157,8 @@ pub struct SkippedBody {
     pub partial: bool,
     /// The shards whose results are missing, with the reason for each.
     pub missing: Vec<MissingBody>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// A file whose text is not indexed. Its path is still searchable.
@@ -249,6 +254,8 @@ pub struct FileTextBody {
     pub shard: Option<ShardBody>,
     /// Reasons why recent pushes to the repository may be missing from the index.
     pub stale: Vec<StaleBody>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// Derives the schema from a default value, so that `ax-model` need not depend on `schemars`.

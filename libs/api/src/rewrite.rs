@@ -1,5 +1,6 @@
 //! The response of a rewrite.
 
+use crate::coverage::Coverage;
 use crate::history::FileDiff;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,6 +14,8 @@ pub struct RewriteBody {
     pub repositories: Vec<RepositoryPatch>,
     /// Remarks, such as how the pattern was parsed.
     pub notes: Vec<String>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// The changes to one repository.

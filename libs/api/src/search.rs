@@ -1,6 +1,7 @@
 //! The JSON types of search responses, as documented in `docs/reference/api-routes.md`. The CLI prints the same
 //! format.
 
+use crate::coverage::Coverage;
 use crate::explain::{ShardPlanBody, SignalBody};
 use ax_proto::search as pb;
 use schemars::JsonSchema;
@@ -120,9 +121,9 @@ pub struct SummaryBody {
     pub num_lines: u64,
     /// Whether there are more matches than were returned or counted.
     pub more: bool,
-    /// Whether the results may be incomplete. See `missing` for details.
+    /// Whether the results may be incomplete. See `coverage` for details.
     pub partial: bool,
-    /// The shards whose results are missing, incomplete or stale, with the reason for each.
+    /// The gaps of `coverage` in an older form, which lists each under a shard.
     pub missing: Vec<MissingBody>,
     /// Up to ten repositories whose recent pushes may be missing from the index.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -150,6 +151,8 @@ pub struct SummaryBody {
     /// Notices and suggested queries to show to the user.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<AdviceBody>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// A notice or query suggestion for the user.
@@ -234,6 +237,7 @@ impl From<pb::Summary> for SummaryBody {
             num_lines: summary.num_lines,
             more: summary.more,
             partial: summary.partial,
+            coverage: Coverage::new(&summary.missing),
             missing: summary.missing.into_iter().map(MissingBody::from).collect(),
             stale: summary.stale.into_iter().map(StaleBody::from).collect(),
             shards: summary.shards.into_iter().map(ShardBody::from).collect(),

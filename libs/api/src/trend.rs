@@ -1,5 +1,6 @@
 //! The parameters and the response of a trend: a query's number of matches over time.
 
+use crate::coverage::Coverage;
 use crate::{
     export::{BOM, text_cell},
     search::MissingBody,
@@ -46,6 +47,8 @@ pub struct TrendBody {
     pub partial: bool,
     /// The shards whose repositories may be missing from the list.
     pub missing: Vec<MissingBody>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
 }
 
 /// The counts in one repository.

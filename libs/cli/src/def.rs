@@ -101,7 +101,7 @@ fn print(
 
 /// Reports incomplete results, and returns the exit status.
 fn conclude(symbols: &[SymbolBody], summary: &NamesBody) -> ExitCode {
-    suggestions::print_missing_shards(&summary.missing, &summary.shards);
+    suggestions::print_gaps(&summary.coverage, &summary.missing);
     if summary.more {
         eprintln!("ax: there are more results; use --limit N to see more");
     }

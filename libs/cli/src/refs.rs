@@ -95,11 +95,11 @@ pub async fn run(args: RefsArgs) -> Result<ExitCode, ApiError> {
             count_certainties(files.iter().flat_map(|(file, _)| &file.occurrences))
         );
     }
-    if answer.limited {
-        let hint = if is_one_repo { "" } else { "; add --repo" };
-        eprintln!("ax: the name occurs in too many files to resolve them all{hint}");
+
+    suggestions::print_gaps(&summary.coverage, &summary.missing);
+    if answer.limited && !is_one_repo {
+        eprintln!("ax: add --repo to resolve the uses in one repository");
     }
-    suggestions::print_missing_shards(&summary.missing, &summary.shards);
     if is_capped {
         eprintln!("ax: results may be missing, because the name is too common; add --lang");
     } else if has_more {

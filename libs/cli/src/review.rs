@@ -37,7 +37,7 @@ pub struct ReviewArgs {
     #[arg(long)]
     pub no_summary: bool,
     /// Exit with 1 if the change adds a secret or affects another repository, and otherwise with 2
-    /// if the report is incomplete.
+    /// if not all secrets and callers could be checked.
     #[arg(long)]
     pub check: bool,
     /// Wait this long for the server to fetch the commits, such as `5m`.
@@ -75,7 +75,10 @@ pub async fn run(args: ReviewArgs) -> Result<ExitCode, ApiError> {
         let request = request.query("summary", !args.no_summary && args.format != Format::Sarif);
         match request.query_opt("timeout", args.timeout.as_ref()).send().await {
             Err(error)
-                if error.is(Code::NoHistory) && began.elapsed() < args.wait.unwrap_or_default() =>
+                if [Code::NoHistory, Code::HistoryUnavailable, Code::NotImported]
+                    .into_iter()
+                    .any(|code| error.is(code))
+                    && began.elapsed() < args.wait.unwrap_or_default() =>
             {
                 progress.set_message("waiting for the server to fetch the commits");
                 tokio::time::sleep(Duration::from_secs(2)).await;
@@ -97,7 +100,7 @@ pub async fn run(args: ReviewArgs) -> Result<ExitCode, ApiError> {
     }
     let status = if report.has_findings() {
         1
-    } else if report.gaps.is_empty() {
+    } else if report.conclusive || report.gaps.is_empty() {
         0
     } else {
         2

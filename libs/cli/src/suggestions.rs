@@ -1,6 +1,9 @@
 //! Prints the server's query suggestions as commands that the user can copy.
 
-use ax_api::search::{AdviceBody, MissingBody, ShardBody};
+use ax_api::{
+    coverage::Coverage,
+    search::{AdviceBody, MissingBody},
+};
 use ax_terminal::out::visible;
 
 /// Prints the suggestions from a search summary to standard error.
@@ -10,21 +13,11 @@ pub fn print_suggestions(advice: &[AdviceBody]) {
     }
 }
 
-/// Prints the shards whose results are missing or incomplete. Skips entries about ingest being down,
-/// because the suggestions already report that once.
-pub fn print_missing_shards(missing: &[MissingBody], searched: &[ShardBody]) {
-    for entry in missing {
-        if entry.code != ax_model::Code::IngestDown.as_str() {
-            eprintln!("{}", describe_missing(entry, searched));
-        }
+/// Prints the gaps of a response to standard error. An older server reports them only in `missing`.
+pub fn print_gaps(coverage: &Coverage, missing: &[MissingBody]) {
+    for notice in coverage.or_missing(missing).without_ingest_outage().notices() {
+        eprintln!("ax: results may be incomplete: {}", visible(&notice));
     }
-}
-
-fn describe_missing(missing: &MissingBody, searched: &[ShardBody]) -> String {
-    let MissingBody { shard, code, reason } = missing;
-    let was_searched = searched.iter().any(|answer| answer.shard == *shard);
-    let problem = if was_searched { "results may be incomplete" } else { "not searched" };
-    format!("ax: {problem}: shard {shard}: {code}: {}", visible(reason))
 }
 
 /// Like [`print_suggestions`], but for `ax symbols`, whose queries omit the `sym:` prefix.
@@ -59,20 +52,6 @@ fn in_shell(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_a_shard_without_results_is_reported_as_not_searched() {
-        let missing = MissingBody { shard: 1, code: "AX-S008".into(), reason: "rebuilding".into() };
-        let searched = |shard| [ShardBody { shard, ..ShardBody::default() }];
-        assert_eq!(
-            describe_missing(&missing, &searched(1)),
-            "ax: results may be incomplete: shard 1: AX-S008: rebuilding"
-        );
-        assert_eq!(
-            describe_missing(&missing, &searched(0)),
-            "ax: not searched: shard 1: AX-S008: rebuilding"
-        );
-    }
 
     #[test]
     fn advice_has_a_command_to_copy() {

@@ -84,7 +84,7 @@ fn print(args: &SymbolsArgs, answer: &Reply<SymbolsBody>, notes: &mut BranchNote
         table(symbols, args.show_branch, notes).iter().for_each(line);
     }
     let summary = &answer.summary;
-    suggestions::print_missing_shards(&summary.missing, &summary.shards);
+    suggestions::print_gaps(&summary.coverage, &summary.missing);
     suggestions::print_symbol_suggestions(&summary.advice);
     if summary.more {
         let how = match args.limit {

@@ -1,7 +1,7 @@
 //! Import progress: files, bytes and estimated time remaining.
 
 use ax_model::{CodedError, RepoName};
-use ax_proto::cluster::{IngestProgress, SourceNotes};
+use ax_proto::cluster::{EmittedVersions, IngestProgress, SourceNotes, TagHashes};
 use parking_lot::Mutex;
 use std::{
     sync::atomic::{AtomicBool, AtomicU64, Ordering},
@@ -59,6 +59,8 @@ pub struct Progress {
     /// Description of any content that is missing even though the steps succeed.
     lack: Mutex<String>,
     notes: Mutex<SourceNotes>,
+    emitted: Mutex<Option<EmittedVersions>>,
+    tags: Mutex<Option<TagHashes>>,
     shown: watch::Sender<IngestProgress>,
 }
 
@@ -98,6 +100,8 @@ impl Progress {
             }),
             lack: Mutex::default(),
             notes: Mutex::default(),
+            emitted: Mutex::default(),
+            tags: Mutex::default(),
             shown: watch::Sender::new(first),
         }
     }
@@ -181,6 +185,24 @@ impl Progress {
         *self.notes.lock() = notes;
     }
 
+    /// Records the tags of the source's latest snapshot.
+    pub fn set_tags(&self, tags: TagHashes) {
+        *self.tags.lock() = Some(tags);
+    }
+
+    /// Records the version that an emission of files has reached. After a first import, no earlier
+    /// version applies, because it may belong to another change stream.
+    pub fn emitted_files(&self, version: &str, is_first_import: bool) {
+        let first_import = if is_first_import { version } else { "" }.to_owned();
+        let (files, history) = (version.to_owned(), first_import.clone());
+        *self.emitted.lock() = Some(EmittedVersions { first_import, files, history });
+    }
+
+    /// Records the version that the import of the history has reached.
+    pub fn emitted_history(&self, version: String) {
+        self.emitted.lock().get_or_insert_default().history = version;
+    }
+
     /// Sets the version that the repository had before this step.
     pub fn set_version(&self, version: &str) {
         version.clone_into(&mut self.state.lock().version);
@@ -228,6 +250,8 @@ impl Progress {
             failing_since_ms: 0, // set by the service, which tracks earlier attempts
             registration_number: self.registration_number,
             notes: (notes != SourceNotes::default()).then_some(notes),
+            emitted: self.emitted.lock().clone(),
+            tags: self.tags.lock().clone(),
         };
         self.shown.send_replace(now.clone());
         now

@@ -10,7 +10,7 @@ use ax_plugins::{
     interface::{Answer, Found, Input, Line, Output},
     sandbox::Cause,
 };
-use ax_proto::search::{FileMatch, SearchOptions};
+use ax_proto::search::{FileMatch, Missing, SearchOptions};
 use ax_query_node_search::root::Root;
 use ax_telemetry::in_background;
 use axum::{Json, extract::Request};
@@ -43,7 +43,9 @@ pub(super) async fn run(
         Ok::<_, CodedError>(plugin.call(&Input::Run(arguments), Some(searcher)))
     });
     let fault = match called.await? {
-        Ok(Output::Printed(output)) => return Ok(Json(OutputBody { output })),
+        Ok(Output::Printed(output)) => {
+            return Ok(Json(OutputBody { output, coverage: call.root.coverage() }));
+        }
         Ok(Output::Refused(why)) => {
             CodedError::new(Code::CommandRefused, format!("{name}: {why:.2000}"))
         }
@@ -96,10 +98,17 @@ fn searcher(root: Root, slot: Slot) -> Searcher {
         let searching = async {
             tokio::time::timeout_at(deadline.into(), root.search_auxiliary(query, options)).await
         };
-        let answer = runtime
-            .block_on(searching)
-            .map_err(|_| "the search timed out")?
-            .map_err(|fault| fault.to_string())?;
+        let late = |_| Err(CodedError::new(Code::QueryDeadline, "the search timed out"));
+        let answer = runtime.block_on(searching).unwrap_or_else(late).map_err(|fault| {
+            // The plugin may ignore the error.
+            let gap = Missing {
+                code: fault.code.to_string(),
+                reason: fault.message.clone(),
+                ..Missing::default()
+            };
+            root.record(fault.code.is_temporary().then_some(gap));
+            fault.to_string()
+        })?;
         let is_whole = answer.summary.is_some_and(|it| !it.more && !it.partial);
         let complete = is_whole && answer.files.len() <= MAX_FILES as usize;
         Ok(Answer {

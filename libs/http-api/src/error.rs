@@ -38,8 +38,7 @@ impl IntoResponse for HttpError {
 
 /// Returns the `Retry-After` value for an error code, or `None` if retrying will not help.
 pub fn retry_after(code: Code) -> Option<HeaderValue> {
-    matches!(code, Code::Overloaded | Code::NotReady | Code::PermissionsStale)
-        .then(|| HeaderValue::from_static("1"))
+    (code.http_status() == 503).then(|| HeaderValue::from_static("1"))
 }
 
 /// Returns the HTTP status for an error code.

@@ -9,6 +9,7 @@ use ax_api::{
     search::{ShardBody, StaleBody},
 };
 use ax_model::{Code, CodedError, RepoName};
+use ax_proto::search::{GapKind, Missing};
 use ax_query_node_search::root::FoundFile;
 use axum::{
     Extension,
@@ -36,8 +37,23 @@ pub(super) async fn file(
     if params.switch("raw")? {
         return raw_text(file).map(Negotiated::Other);
     }
+    if !file.skipped.is_empty() {
+        let gap = state.root.gap(
+            repo.as_str(),
+            Code::UnknownFile,
+            format!("the contents of {path} are not indexed: {}", file.skipped),
+        );
+        state.root.record([Missing {
+            kind: GapKind::NotIndexed.into(),
+            path: path.to_owned(),
+            ..gap
+        }]);
+    }
     let stale = state.root.repo_stale_sources(repo.as_str()).into_iter().map(StaleBody::from);
-    Ok(Negotiated::Json(file_text_body(&repo, path, file, stale.collect())))
+    Ok(Negotiated::Json(FileTextBody {
+        coverage: state.root.coverage(),
+        ..file_text_body(&repo, path, file, stale.collect())
+    }))
 }
 
 /// Parses a repository name from a request parameter.
@@ -77,5 +93,6 @@ fn file_text_body(
         skipped: (!has_text).then_some(file.skipped),
         shard: file.answer.map(ShardBody::from),
         stale,
+        ..FileTextBody::default()
     }
 }

@@ -55,8 +55,9 @@ pub(super) async fn list(
     Ok(Json(ListBody {
         repositories,
         more: page.more,
-        partial: !page.missing.is_empty(),
-        missing: page.missing.into_iter().map(MissingBody::from).collect(),
+        partial: !state.root.gaps().is_empty(),
+        coverage: state.root.coverage(),
+        missing: state.root.gaps().into_iter().map(MissingBody::from).collect(),
     }))
 }
 
@@ -150,14 +151,15 @@ pub(super) async fn skipped(
     let repo = path_repo(path)?;
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
     let page = state.root.skipped(&repo, params.text("after"), page_limit(&params)?).await?;
-    if page.skipped.is_empty() && state.root.repository(&repo).await?.is_none() {
-        return Err(ax_query_node_search::root::unknown_repository(&repo).into());
+    if page.skipped.is_empty() {
+        state.root.require_repository(&repo).await?;
     }
     Ok(Json(SkippedBody {
         skipped: page.skipped.into_iter().map(SkippedFileBody::from).collect(),
         more: page.more,
-        partial: !page.missing.is_empty(),
-        missing: page.missing.into_iter().map(MissingBody::from).collect(),
+        partial: !state.root.gaps().is_empty(),
+        coverage: state.root.coverage(),
+        missing: state.root.gaps().into_iter().map(MissingBody::from).collect(),
     }))
 }
 

@@ -1,8 +1,9 @@
 //! The format of all tool responses: a summary line with totals and completeness, then notes, then
-//! as many entries as fit.
+//! as many entries as fit. A response is complete only if none of the tool's reads had a gap.
 
+use ax_api::coverage::Coverage;
 use ax_model::{Code, CodedError};
-use ax_proto::search::Missing;
+
 use ax_query_node_search::root::Root;
 use std::fmt::Write as _;
 
@@ -51,7 +52,7 @@ pub(super) struct Answer {
     pub(super) more: bool,
     /// Whether the entries omit some of the matches that they count.
     pub(super) is_excerpt: bool,
-    pub(super) missing: Vec<Missing>,
+
     pub(super) notes: Vec<String>,
 }
 
@@ -93,7 +94,13 @@ impl Cursor {
 impl Answer {
     /// Renders one page of a ranked list. `entries` must start at the top of the list. The cursor's
     /// marker is a hash of the preceding entries, which detects changes to the list.
-    pub(super) fn ranked(mut self, cursor: &Cursor, limit: usize, max_tokens: usize) -> String {
+    pub(super) fn ranked(
+        mut self,
+        root: &Root,
+        cursor: &Cursor,
+        limit: usize,
+        max_tokens: usize,
+    ) -> String {
         let mut marks = vec![0];
         for (at, entry) in self.entries.iter().enumerate() {
             let name = [&entry.heading, entry.form(usize::MAX)].concat();
@@ -110,13 +117,14 @@ impl Answer {
             self.notes.push("The cursor is past the end of the results.".to_owned());
         }
         self.entries.drain(..before);
-        Self { before, ..self }.text(cursor, limit, max_tokens, |shown| mark(before + shown))
+        Self { before, ..self }.text(root, cursor, limit, max_tokens, |shown| mark(before + shown))
     }
 
     /// Renders entries from a source that has its own pages, which may not fit in one response.
     /// `entries` is the rest of the source's page. `page` and `next` are the source's cursors.
     pub(super) fn within_page(
         mut self,
+        root: &Root,
         cursor: &Cursor,
         (page, next): (&str, Option<&str>),
         max_tokens: usize,
@@ -127,7 +135,7 @@ impl Answer {
             return format!("{}; complete=no; cursor={prefix}{before}:0/{next}", self.totals);
         }
         (self.before, self.more) = (cursor.before, next.is_some());
-        self.text(cursor, max_bytes(max_tokens), max_tokens, |shown| match next {
+        self.text(root, cursor, max_bytes(max_tokens), max_tokens, |shown| match next {
             Some(next) if shown == remaining => format!("0/{next}"),
             _ => format!("{}/{page}", skipped + shown),
         })
@@ -137,6 +145,7 @@ impl Answer {
     /// as fit in the shortest form. `mark(n)` returns the cursor marker that follows `n` entries.
     pub(super) fn text(
         mut self,
+        root: &Root,
         cursor: &Cursor,
         limit: usize,
         max_tokens: usize,
@@ -145,7 +154,8 @@ impl Answer {
         self.more |= self.entries.len() > limit;
         self.entries.truncate(limit);
         let max_bytes = max_bytes(max_tokens);
-        let notes = cut(&self.notes(), max_bytes / 2);
+        let coverage = root.coverage();
+        let notes = cut(&self.notes(&coverage), max_bytes / 2);
         let longest_mark =
             (1..=self.entries.len()).map(|shown| mark(shown).len()).max().unwrap_or(0)
                 + cursor.prefix.len();
@@ -160,7 +170,7 @@ impl Answer {
             ((body, shown), _) => (body, shown, stage > 0),
         };
         let more = self.more || shown < self.entries.len();
-        let is_all = !more && !is_cut && !self.is_excerpt && self.missing.is_empty();
+        let is_all = !more && !is_cut && !self.is_excerpt && coverage.complete;
         let mut head = self.totals;
         if shown > 0 && (more || self.before > 0) {
             let _ =
@@ -179,9 +189,11 @@ impl Answer {
         format!("{}{notes}{body}", head.trim_end_matches(':'))
     }
 
-    fn notes(&self) -> String {
-        let missing = self.missing.first().map(|it| {
-            format!("Part of the index is unavailable; try again later. {}: {}", it.code, it.reason)
+    fn notes(&self, coverage: &Coverage) -> String {
+        let retry =
+            if coverage.gaps.iter().any(|gap| gap.retryable) { " Try again later." } else { "" };
+        let missing = (!coverage.complete).then(|| {
+            format!("Results may be incomplete: {}.{retry}", coverage.notices().join("; "))
         });
         missing.iter().chain(&self.notes).map(|note| format!("\nnote: {note}")).collect()
     }

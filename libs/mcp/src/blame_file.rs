@@ -50,5 +50,5 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     let entries: Vec<_> = blame.ranges.iter().filter_map(entry).collect();
     let totals = format!("{} at {:.12}", counted(entries.len() as u64, "range", true), blame.rev);
     let answer = Answer { totals, unit: "ranges", entries, ..Answer::default() };
-    Ok(answer.ranked(&cursor, usize::MAX, args.max_tokens))
+    Ok(answer.ranked(&state.root, &cursor, usize::MAX, args.max_tokens))
 }

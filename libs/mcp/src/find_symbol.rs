@@ -81,8 +81,8 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
             "Showing references to every symbol named `{name}`. Use resolve_symbol for one of them."
         ));
     }
-    if answer.entries.is_empty() {
-        answer.notes.extend(root.about_imports(&query, &version).await.map(|advice| advice.text));
+    if answer.entries.is_empty() && root.coverage().complete {
+        answer.notes.extend(root.about_pushes(&query, &version).map(|advice| advice.text));
         answer.notes.extend(why_nothing(root, &filters).await);
         answer.notes.push(match args.references {
             true => "No code contains this exact identifier (case-sensitive). Use search_code to \
@@ -94,7 +94,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
                 .into(),
         });
     }
-    Ok(answer.ranked(&cursor, limit, args.max_tokens))
+    Ok(answer.ranked(&state.root, &cursor, limit, args.max_tokens))
 }
 
 /// Finds definitions. Also returns the index version that was searched.
@@ -126,7 +126,6 @@ async fn definitions(
         unit: "definitions",
         entries: found.iter().map(|it| definition_entry(scope, it, "")).collect(),
         more,
-        missing: answer.summary.missing,
         notes: notes.into_iter().chain(describe_stale(&answer.summary.stale)).collect(),
         ..Answer::default()
     };
@@ -162,7 +161,7 @@ pub(super) fn definition_entry(scope: &Scope, symbol: &Symbol, suffix: &str) -> 
 /// Renders references. With `shows_certainty`, each file has its highest certainty, and so has each
 /// line that is less certain.
 pub(super) fn references_answer(scope: &Scope, found: References, shows_certainty: bool) -> Answer {
-    let References { files, summary, limited } = found;
+    let References { files, summary, .. } = found;
     let entry = |found: &ReferenceFile| {
         let (file, best) =
             (&found.file, found.certainties.iter().copied().max().unwrap_or_default());
@@ -186,15 +185,14 @@ pub(super) fn references_answer(scope: &Scope, found: References, shows_certaint
     let total = counted(
         files.iter().map(|it| it.file.num_occurrences).sum(),
         "use",
-        !summary.more && !summary.partial && !limited,
+        !summary.more && !summary.partial,
     );
     Answer {
         totals: format!("{total} in {}", counted(files.len() as u64, "file", true)),
         unit: "files",
         entries: files.iter().map(entry).collect(),
         more: summary.more,
-        is_excerpt: limited || files.iter().any(|it| it.file.num_occurrences > u64::from(USES)),
-        missing: summary.missing,
+        is_excerpt: files.iter().any(|it| it.file.num_occurrences > u64::from(USES)),
         notes: Vec::from_iter(describe_stale(&summary.stale)),
         ..Answer::default()
     }

@@ -46,7 +46,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     let entries: Vec<_> = log.commits.iter().skip(skipped).map(entry).collect();
     let totals = counted((cursor.before + entries.len()) as u64, "commit", log.next.is_none());
     let answer = Answer { totals, unit: "commits", entries, ..Answer::default() };
-    Ok(answer.within_page(&cursor, (page, log.next.as_deref()), args.max_tokens))
+    Ok(answer.within_page(&state.root, &cursor, (page, log.next.as_deref()), args.max_tokens))
 }
 
 pub(super) fn describe(CommitBody { id, date, author, subject, .. }: &CommitBody) -> String {

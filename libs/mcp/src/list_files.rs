@@ -54,7 +54,6 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         before,
         entries: paths.iter().map(|it| Entry::plain(it.path.clone())).collect(),
         more: summary.more,
-        missing: summary.missing,
         notes: Vec::from_iter(describe_stale(&summary.stale)),
         ..Answer::default()
     };
@@ -70,7 +69,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
                 .into(),
         });
     }
-    Ok(answer.text(&cursor, limit_or(args.limit, 200), args.max_tokens, |shown| {
+    Ok(answer.text(&state.root, &cursor, limit_or(args.limit, 200), args.max_tokens, |shown| {
         paths[shown - 1].path.clone()
     }))
 }

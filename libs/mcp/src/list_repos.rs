@@ -28,7 +28,7 @@ pub(super) struct Arguments {
 
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let cursor = Cursor::read(&args.cursor, &state.root)?;
-    let (mut all, missing) = state.root.repository_names().await?;
+    let (mut all, _) = state.root.repository_names().await?;
     let (num_all, part) = (all.len(), args.query.trim().to_lowercase());
     all.retain(|name| part.is_empty() || name.to_lowercase().contains(&part));
     let rest = &all[all.partition_point(|name| *name <= cursor.mark)..];
@@ -40,7 +40,6 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         before: cursor.before,
         entries: names.iter().map(|name| find_entry(&page, name)).collect(),
         more: names.len() < rest.len(),
-        missing: [missing, page.missing].concat(),
         ..Answer::default()
     };
     if all.is_empty() && num_all > 0 {
@@ -50,7 +49,8 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
                 .to_owned(),
         );
     }
-    Ok(answer.text(&cursor, names.len(), args.max_tokens, |shown| names[shown - 1].clone()))
+    Ok(answer
+        .text(&state.root, &cursor, names.len(), args.max_tokens, |shown| names[shown - 1].clone()))
 }
 
 fn find_entry(page: &RepositoryPage, name: &str) -> Entry {

@@ -39,16 +39,16 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     let cursor = Cursor::read(&args.cursor, &state.root)?;
     let file = Scope::single(state, &args.repo, &args.branch).await?.file(&args.path);
     let outline = state.navigator().outline(&file, &NavigateOptions::default()).await?;
-    let unparsed = outline.unparsed.map(|why| format!("No outline, because {why}. Use read_file."));
+    let unparsed = outline.unparsed.map(|_| "Use read_file.".to_owned());
     let answer = Answer {
         totals: counted(outline.symbols.len() as u64, "definition", !outline.more),
         unit: "definitions",
         entries: outline.symbols.iter().map(entry).collect(),
-        is_excerpt: outline.more,
+
         notes: Vec::from_iter(unparsed),
         ..Answer::default()
     };
-    Ok(answer.ranked(&cursor, usize::MAX, args.max_tokens))
+    Ok(answer.ranked(&state.root, &cursor, usize::MAX, args.max_tokens))
 }
 
 fn entry(symbol: &OutlineSymbolBody) -> Entry {

@@ -67,5 +67,5 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         entries: lines.into_iter().skip(skipped).map(Entry::plain).collect(),
         ..Answer::default()
     };
-    Ok(answer.within_page(&cursor, (page, diff.next.as_deref()), args.max_tokens))
+    Ok(answer.within_page(&state.root, &cursor, (page, diff.next.as_deref()), args.max_tokens))
 }

@@ -92,7 +92,6 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         unit: "lines",
         before,
         entries,
-        missing: file.answer.into_iter().filter_map(|it| it.stale).collect(),
         notes: notes
             .iter()
             .filter(|note| note.0)
@@ -101,7 +100,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
             .collect(),
         ..Answer::default()
     };
-    Ok(answer.text(&cursor, usize::MAX, args.max_tokens, |_| mark.to_owned()))
+    Ok(answer.text(&state.root, &cursor, usize::MAX, args.max_tokens, |_| mark.to_owned()))
 }
 
 /// Returns a hint that suggests files with a similar name.

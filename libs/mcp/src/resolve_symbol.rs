@@ -17,7 +17,6 @@ use serde::Deserialize;
 
 /// Maximum number of bytes shown of a doc comment.
 const DOCUMENTATION_BYTES: usize = 600;
-const LIMITED: &str = "This name occurs in too many files to resolve them all.";
 
 /// Finds the definition, references or implementations of the symbol at a position in a file.
 /// Follows scopes, types and imports, also into other repositories. Each result is `precise` (from
@@ -105,29 +104,28 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
                 ..Default::default()
             };
             let found = navigator.references(&cursor, &filter).await?;
-            let limited = found.limited.then(|| format!("{LIMITED} Use `in_repo` to narrow it."));
+            let limited = found.limited.then(|| "Use `in_repo` to narrow the search.".to_owned());
             let mut answer = references_answer(&scope, found, true);
             answer.notes.extend(limited);
             answer
         }
     };
-    Ok(answer.ranked(&page, limit, args.max_tokens))
+    Ok(answer.ranked(&state.root, &page, limit, args.max_tokens))
 }
 
 fn definitions_answer(scope: &Scope, definitions: Definitions, noun: &str) -> Answer {
-    let Definitions { found, external, limited, summary } = definitions;
+    let Definitions { found, external, summary, .. } = definitions;
     let entry = |it: &Definition| {
         definition_entry(scope, &it.symbol, &format!(" ({})", it.certainty.label()))
     };
     let external = external.map(|library| format!("Defined in `{library}`, which is not indexed."));
-    let notes = [external, limited.then(|| LIMITED.to_owned()), describe_stale(&summary.stale)];
+    let notes = [external, describe_stale(&summary.stale)];
     Answer {
-        totals: counted(found.len() as u64, noun, !summary.more && !summary.partial && !limited),
+        totals: counted(found.len() as u64, noun, !summary.more && !summary.partial),
         unit: "definitions",
         entries: found.iter().map(entry).collect(),
         more: summary.more,
-        is_excerpt: limited,
-        missing: summary.missing,
+
         notes: notes.into_iter().flatten().collect(),
         ..Answer::default()
     }

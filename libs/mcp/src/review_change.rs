@@ -38,8 +38,8 @@ pub(super) async fn run(call: &CallerContext, args: Arguments) -> Result<String,
             .filter(|it| !it.is_empty())
             .map(|it| Entry::plain(it.to_owned()))
             .collect(),
-        is_excerpt: !report.gaps.is_empty() || text.contains("which the JSON format lists"),
+        is_excerpt: text.contains("which the JSON format lists"),
         ..Answer::default()
     };
-    Ok(answer.ranked(&cursor, usize::MAX, args.max_tokens))
+    Ok(answer.ranked(&call.root, &cursor, usize::MAX, args.max_tokens))
 }

@@ -112,6 +112,7 @@ impl Scope {
 /// Explains an empty result. Reports the first filter that excludes every file, or else the
 /// selected files whose contents are not indexed.
 pub(super) async fn why_nothing(root: &Root, filters: &[(&'static str, Atom)]) -> Option<String> {
+    let root = &root.detached();
     let files = async |filters: &[(&str, Atom)]| {
         let all = Expr::all(filters.iter().map(|(_, atom)| Expr::Atom(atom.clone())));
         let mut query =
@@ -169,14 +170,7 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, CodedEr
     {
         return Ok(found);
     }
-    if state.root.may_read(name)
-        && state.cluster.as_ref().is_some_and(|it| it.registrations.rows().contains_key(name))
-    {
-        return Err(CodedError::new(
-            Code::UnknownRepository,
-            format!("`{name}` is registered, but not indexed yet"),
-        ));
-    }
+    state.root.require_imported(name).await?;
     let end =
         name.rsplit("://").next().unwrap_or(name).trim_start_matches("git@").replace(':', "/");
     let end = format!("/{}", end.trim_end_matches('/').trim_end_matches(".git").to_lowercase());
@@ -189,6 +183,12 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, CodedEr
         all.iter().filter(|it| format!("/{}", it.name.to_lowercase()).ends_with(&end)).collect();
     if let [only] = near[..] {
         return Ok(only.clone());
+    }
+    if let Some(notice) = state.root.coverage().notices().first() {
+        return Err(CodedError::new(
+            Code::ShardUnavailable,
+            format!("cannot look up `{name}`: {notice}"),
+        ));
     }
     if near.is_empty() {
         near.extend(all.iter().filter(|it| it.name.to_lowercase().contains(last)));

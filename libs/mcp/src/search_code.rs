@@ -110,7 +110,6 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
             .await,
         unit: "files",
         more: summary.more,
-        missing: summary.missing.clone(),
         ..Answer::default()
     };
     if summary.num_files == 0 {
@@ -133,14 +132,14 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     if is_question && summary.groups.is_empty() {
         answer.totals = format!("the best {}", counted(summary.num_files, "file", true));
         answer.entries.extend(files.iter().map(|file| block(&scope, file)));
-        return Ok(answer.ranked(&cursor, limit_or(args.limit, 10), args.max_tokens));
+        return Ok(answer.ranked(&state.root, &cursor, limit_or(args.limit, 10), args.max_tokens));
     }
     if files.len() == 1 && !summary.more && !files[0].lines.is_empty() {
         let options =
             SearchOptions { max_lines_per_file: root.limits().max_lines_per_file, ..options };
         let whole = root.search_auxiliary(&query, options).await?.files;
         list_lines(&mut answer, &scope, whole.first().unwrap_or(&files[0]));
-        return Ok(answer.ranked(&cursor, usize::MAX, args.max_tokens));
+        return Ok(answer.ranked(&state.root, &cursor, usize::MAX, args.max_tokens));
     }
     let are_few = !summary.more && summary.num_lines <= u64::from(ALL_LINES);
     let num = if are_few { usize::MAX } else { FEW_LINES };
@@ -158,7 +157,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         .iter()
         .map(|it| format!("{} ({})", it.name, counted(it.num_files, "file", true)));
     answer.entries.extend(groups.map(Entry::plain));
-    Ok(answer.ranked(&cursor, limit, args.max_tokens))
+    Ok(answer.ranked(&state.root, &cursor, limit, args.max_tokens))
 }
 
 async fn build_query(root: &Root, args: &Arguments) -> Result<Query, CodedError> {
@@ -213,7 +212,7 @@ async fn totals(root: &Root, query: &str, found: &Summary, may_count: bool) -> S
     if found.more && may_count {
         let options =
             SearchOptions { count_only: true, timeout_ms: COUNT_MS, ..Default::default() };
-        all = root.search_auxiliary(query, options).await.ok().and_then(|it| it.summary);
+        all = root.detached().search_auxiliary(query, options).await.ok().and_then(|it| it.summary);
     }
     let all = all.as_ref().filter(|all| all.num_files >= found.num_files).unwrap_or(found);
     let is_all = !all.more && !all.partial;

@@ -50,16 +50,17 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
             .chain(groups.map(Entry::plain))
             .collect(),
         more: summary.more,
-        missing: summary.missing,
         notes: summary
             .advice
             .into_iter()
-            .filter(|it| it.query.is_empty())
-            .map(|it| it.text)
+            .map(|advice| match advice.query.as_str() {
+                "" => advice.text,
+                query => format!("{} query={query}", advice.text),
+            })
             .collect(),
         ..Answer::default()
     };
-    Ok(answer.ranked(&cursor, limit, args.max_tokens))
+    Ok(answer.ranked(&state.root, &cursor, limit, args.max_tokens))
 }
 
 fn entry(result: FileBody) -> Entry {

@@ -46,6 +46,7 @@ codes! {
     NoModel = "AX-Q011", 409, "No chat model is configured, or the repository is excluded from it.";
     ModelFailed = "AX-Q012", 502, "The model's endpoint is unreachable, overloaded, too slow or returned an error.";
     ResultChanged = "AX-Q013", 409, "A file changed after it was sent in a stream of results.";
+    LimitReached = "AX-Q014", 422, "A limit on the cost of a request left some code unexamined.";
     BadRequest = "AX-A001", 400, "The request is malformed.";
     UnknownRepository = "AX-A002", 404, "No such repository.";
     UnknownFile = "AX-A003", 404, "No such file in that repository and branch.";
@@ -71,6 +72,7 @@ codes! {
     AccessConflict = "AX-A023", 409, "This change to API keys or grants is not allowed.";
     SetExists = "AX-A024", 409, "A repository set, monitor or saved search with that name already exists.";
     ScipInvalid = "AX-A025", 400, "The upload is not a valid SCIP index for that commit.";
+    HistoryUnavailable = "AX-A026", 503, "The repository's history cannot be read at the moment.";
     UnknownSnapshot = "AX-B001", 404, "No such snapshot, or no data is retained for that point in time.";
     SnapshotExists = "AX-B002", 409, "A snapshot with that name already exists.";
     RestoreRefused = "AX-B003", 409, "The snapshot cannot be restored to that destination.";
@@ -114,6 +116,7 @@ codes! {
     RepositoryEmptied = "AX-R008", 409, "The source has lost nearly all its files, or is no longer a git repository.";
     IngestDown = "AX-R009", 503, "No ingest process is running, so recent pushes are missing.";
     RepositoryUnregistered = "AX-R010", 409, "The repository is in the index but is not registered, so it is never updated.";
+    NotImported = "AX-R011", 503, "The first import of the repository has not finished.";
     UnknownConnection = "AX-H001", 404, "No such connection.";
     ConnectionDeclared = "AX-H002", 409, "The connection is declared in the configuration.";
     HostRefused = "AX-H003", 502, "The code host rejected the token, or the token cannot be read.";
@@ -138,6 +141,18 @@ codes! {
     JudgedSetMalformed = "AX-P001", 400, "A set of judged queries cannot be read.";
     ResultsIncomparable = "AX-P002", 400, "The saved results are unreadable or cannot be compared with this run.";
     Internal = "AX-X001", 500, "Internal error; search the log for the request ID to see the details.";
+}
+
+impl Code {
+    /// Looks up a code such as `AX-Q001`.
+    pub fn parse(text: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|code| code.as_str() == text)
+    }
+
+    /// Checks whether the error is an outage or a timeout, and so says nothing about the data.
+    pub fn is_temporary(self) -> bool {
+        matches!(self.http_status(), 503 | 504)
+    }
 }
 
 impl fmt::Display for Code {

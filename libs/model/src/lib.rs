@@ -36,7 +36,7 @@ pub use position::{
     Epoch, Generation, InvalidToken, ManifestVersion, Offset, OffsetRange, RebuildNumber, ShardId,
     VersionToken,
 };
-pub use repository::{BranchHead, RepositoryInfo};
+pub use repository::{BranchHead, RepositoryInfo, tag_hash};
 pub use route::Router;
 pub use saved_text::{NotText, decode_saved_text};
 pub use schema::{SEGMENT_FORMAT, Tokenizer};

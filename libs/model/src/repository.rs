@@ -67,3 +67,8 @@ impl RepositoryInfo {
         Some(shown)
     }
 }
+
+/// Hashes the name of a tag, without `refs/tags/`. Processes of different releases compare the values.
+pub fn tag_hash(name: &str) -> u32 {
+    xxhash_rust::xxh3::xxh3_64(name.as_bytes()) as u32
+}

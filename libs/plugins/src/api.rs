@@ -111,6 +111,8 @@ pub struct CommandRequest {
 pub struct OutputBody {
     /// The command's output. It comes from the plugin, and must be treated as plain text.
     pub output: String,
+    /// The parts that the command's searches did not examine, and why.
+    pub coverage: ax_api::coverage::Coverage,
 }
 
 impl PluginBody {

@@ -55,7 +55,7 @@ pub use owners::{CODEOWNERS_PATHS, OwnerFilter, owner_rules, owners_of_paths};
 pub use parser::parse;
 pub use pattern::{Pattern, PatternSyntax};
 pub use qualified_name::QualifiedName;
-pub use revision::{Revision, RevisionFilter};
+pub use revision::{Revision, RevisionFilter, RevisionTerm};
 pub use sets::is_set_name;
 pub use span::QuerySpan;
 pub use suggestions::{

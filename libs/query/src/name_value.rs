@@ -165,9 +165,9 @@ fn may_be_pattern(value: &str) -> bool {
     value.contains(['*', '^', '$', '|', '(', '[', '\\', '+', '?'])
 }
 
-/// Prefixes that git puts before a branch or tag name, longer forms first.
-const REF_PREFIXES: [&str; 6] =
-    ["refs/tags/", "refs/heads/", "heads/", "refs/remotes/origin/", "remotes/origin/", "origin/"];
+/// Prefixes that git puts before a branch name, longer forms first.
+const REF_PREFIXES: [&str; 5] =
+    ["refs/heads/", "heads/", "refs/remotes/origin/", "remotes/origin/", "origin/"];
 
 /// Converts a ref such as `refs/heads/main`, `origin/main` or `*refs/heads/*` to a pattern for its
 /// branch. Names that contain the value literally also match. Returns `None` for other values.

@@ -2,8 +2,8 @@
 //!
 //! | value | is a revision |
 //! |---|---|
-//! | `at.time(DATE)`, `refs/tags/v1`, `main~3` | always, because no branch has such a name |
-//! | `v1.0`, `4f1c2ab`, `2026-03-01` | only if no indexed branch matches it |
+//! | `at.time(DATE)`, `refs/tags/v1`, `refs/tags/v*`, `main~3`, `v1..main` | always, because no branch has such a name |
+//! | `v1.0`, `4f1c2ab`, `2026-03-01` | in each repository that has it, in addition to the branches that match |
 //!
 //! A value of the first kind is parsed as a branch filter that matches nothing, and the query node
 //! finds it with [`Query::revision`] and removes it before it searches.
@@ -41,56 +41,83 @@ impl<'a> Revision<'a> {
     }
 }
 
-/// The part of a query that may name a revision.
+/// The meaning of one value of a branch filter.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum RevisionTerm<'a> {
+    /// A pattern, which selects only indexed branches.
+    Pattern,
+    /// A pattern that is also the possible name of a branch, a tag, a commit or a day.
+    Name(String),
+    /// A revision that cannot be the name of a branch.
+    Fixed(&'a str),
+    /// A glob for the names of tags.
+    Tags(&'a str),
+    /// The commits of the second revision that the first does not contain.
+    Range(&'a str, &'a str),
+}
+
+/// The part of a query that may name revisions: one branch filter, or several joined by `or`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RevisionFilter {
-    /// The filter's value.
-    pub matcher: Matcher,
-    /// Whether the value cannot be the name of a branch.
+    /// The values of the filters.
+    pub matchers: Vec<Matcher>,
+    /// Whether any value cannot be the name of a branch.
     pub is_certain: bool,
 }
 
-impl RevisionFilter {
-    /// Returns the revision to look up.
-    pub fn name(&self) -> String {
-        anchored_name(&self.matcher).unwrap_or_else(|| self.matcher.source().to_owned())
-    }
-}
-
 impl Query {
-    /// Returns the filter that may name a revision. It must be the only branch filter, and must apply
-    /// to the whole query.
+    /// Returns the filters that may name revisions. They must be the only branch filters, and must
+    /// apply to the whole query.
     ///
     /// # Errors
     ///
-    /// Fails if a value that is always a revision is negated or combined with other branches.
+    /// Fails if a value that is always a revision is in another position, or if a search of files
+    /// has a range.
     pub fn revision(&self) -> Result<Option<RevisionFilter>, QueryError> {
         let filters: Vec<&Matcher> =
             self.atoms().into_iter().filter_map(|(atom, _)| branch_filter(atom)).collect();
-        let is_certain = filters.iter().any(|filter| filter.is_revision());
-        if let [matcher] = filters[..]
-            && (is_certain
-                || is_plain_name(matcher)
-                || self.shape.history.is_some() && anchored_name(matcher).is_some())
-            && self.conjuncts().iter().any(is_branch_filter)
+        let terms = || filters.iter().map(|filter| filter.revision_term());
+        if self.shape.history.is_none()
+            && terms().any(|term| matches!(term, RevisionTerm::Range(..)))
         {
-            return Ok(Some(RevisionFilter { matcher: matcher.clone(), is_certain }));
+            let error =
+                QueryError::new(BadValue, 0..0, "a range of revisions selects commits, not files");
+            return Err(error.hint("add type:diff or type:commit, or name one revision"));
         }
-        if !is_certain {
-            return Ok(None);
+        let is_certain = filters.iter().any(|filter| filter.is_revision());
+        if terms().any(|term| term != RevisionTerm::Pattern)
+            && self.conjuncts().iter().any(|member| num_alternatives(member) == Some(filters.len()))
+        {
+            return Ok(Some(RevisionFilter {
+                matchers: filters.into_iter().cloned().collect(),
+                is_certain,
+            }));
         }
-        let message =
-            "a revision cannot be negated, or combined with `or` or another branch filter";
-        Err(QueryError::new(BadValue, 0..0, message).hint("search one revision at a time"))
+        filters
+            .iter()
+            .find(|filter| filter.is_revision())
+            .map_or(Ok(None), |filter| Err(filter.misplaced_revision()))
     }
 
     /// Removes a branch filter that applies to the whole query. Returns `None` if there is none.
     pub fn without_branch_filter(&self) -> Option<Self> {
         let mut members = self.expr.clone().into_conjuncts();
-        members.remove(members.iter().position(is_branch_filter)?);
+        members.remove(members.iter().position(|member| num_alternatives(member).is_some())?);
         let every_file = Expr::Atom(Atom::Fact(FactFilter { fact: Fact::Archived, wanted: None }));
         let expr = Expr::all(members).unwrap_or(every_file);
         Some(Self { expr, case: self.case, shape: self.shape.clone() })
+    }
+
+    /// Makes the branch filters with one of these `names` match only that name.
+    pub fn with_exact_branches(&self, names: &[String]) -> Option<Self> {
+        crate::suggestions::replaced(self, &|atom| {
+            let name = branch_filter(atom)?.source();
+            names
+                .iter()
+                .find(|exact| *exact == name)
+                .and_then(|name| Matcher::whole(name))
+                .map(Atom::Branch)
+        })
     }
 
     /// Returns the conditions that must all hold.
@@ -107,6 +134,29 @@ impl Matcher {
     pub fn is_revision(&self) -> bool {
         self.syntax() == MatcherSyntax::Revision
     }
+
+    /// Interprets this value of a branch filter.
+    pub fn revision_term(&self) -> RevisionTerm<'_> {
+        let text = self.source();
+        if !self.is_revision() {
+            let name =
+                if is_plain_name(self) { Some(text.to_owned()) } else { anchored_name(self) };
+            return name.map_or(RevisionTerm::Pattern, RevisionTerm::Name);
+        }
+        match (range(text), tag_glob(text)) {
+            (Some((from, to)), _) => RevisionTerm::Range(from, to),
+            (_, Some(glob)) => RevisionTerm::Tags(glob),
+            _ => RevisionTerm::Fixed(text),
+        }
+    }
+
+    /// Returns the error for a revision that does not apply to the whole query.
+    pub fn misplaced_revision(&self) -> QueryError {
+        let message = format!(
+            "the revision {self} cannot be negated, apply to part of a query, or be narrowed by another branch filter"
+        );
+        QueryError::new(BadValue, 0..0, message).hint("write (rev:A or rev:B) for several revisions, or type:commit rev:A..B for the commits since A")
+    }
 }
 
 /// Reads a branch filter's value if it is always a revision. Otherwise the scanner does not move.
@@ -118,14 +168,53 @@ pub(crate) fn read(scanner: &mut Scanner<'_>) -> Result<Option<RawMatcher>, Quer
         text
     } else {
         let word = rest.split(|c: char| c.is_whitespace() || c == ')').next().unwrap_or_default();
-        if !is_tag_or_ancestor(word) {
-            return Ok(None);
+        let value = unquoted(word);
+        if value.len() > MAX_BYTES
+            || !is_tag_or_ancestor(value) && range(value).is_none() && tag_glob(value).is_none()
+        {
+            return check_supported(value, start..start + word.len()).map(|()| None);
         }
         word
     };
     scanner.pos += text.len();
-    let value = RegexLiteral::plain(text.to_owned(), start..scanner.pos);
+    let value = RegexLiteral::plain(unquoted(text).to_owned(), start..scanner.pos);
     Ok(Some(RawMatcher { value, syntax: MatcherSyntax::Revision, literal_too: false }))
+}
+
+fn unquoted(word: &str) -> &str {
+    word.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).unwrap_or(word)
+}
+
+/// Rejects the other revision forms of git and Sourcegraph, which would match no branch or the wrong ones.
+fn check_supported(value: &str, span: std::ops::Range<usize>) -> Result<(), QueryError> {
+    let has_mark =
+        ["@{", "^{", "^!", "^@", ":^", ":*", "*!", "~"].iter().any(|mark| value.contains(mark));
+    let is_other_ref = value
+        .trim_start_matches(['^', '*'])
+        .strip_prefix("refs/")
+        .is_some_and(|rest| !rest.starts_with("heads/") && !rest.starts_with("remotes/"));
+    let is_other_range = value.contains("..") && !value.contains(['\\', '|', '[', '$']);
+    if value.starts_with(['/', '(', '[']) || !(has_mark || is_other_ref || is_other_range) {
+        return Ok(());
+    }
+    let error = QueryError::new(BadValue, span, "this form of revision is not supported");
+    Err(error.hint(
+        "use NAME, NAME~N, refs/tags/GLOB, at.time(DATE), or A..B with type:diff or type:commit",
+    ))
+}
+
+/// Splits `A..B`. As in git, an omitted side is `HEAD`.
+fn range(word: &str) -> Option<(&str, &str)> {
+    let (from, to) = word.split_once("..").filter(|_| word != "..")?;
+    let sides = [from, to].map(|side| if side.is_empty() { crate::matcher::HEAD } else { side });
+    sides.iter().all(|side| is_name(side) || is_tag_or_ancestor(side)).then_some(sides.into())
+}
+
+/// Returns the glob in `refs/tags/GLOB`, or in Sourcegraph's `*refs/tags/GLOB`.
+fn tag_glob(word: &str) -> Option<&str> {
+    let glob = word.strip_prefix('*').unwrap_or(word).strip_prefix("refs/tags/")?;
+    let glob = if glob.is_empty() { "*" } else { glob };
+    (glob.contains(['*', '?']) && is_name(&glob.replace(['*', '?'], "x"))).then_some(glob)
 }
 
 fn check_date(text: &str, start: usize) -> Result<(), QueryError> {
@@ -160,6 +249,7 @@ fn is_plain_name(matcher: &Matcher) -> bool {
 fn is_name(text: &str) -> bool {
     text.starts_with(|c: char| c.is_alphanumeric() || matches!(c, '_' | '@'))
         && text.chars().all(|c| c.is_alphanumeric() || "._-/+@".contains(c))
+        && !text.contains("..")
 }
 
 /// Returns the name in a filter of the form `^NAME$`.
@@ -170,8 +260,13 @@ fn anchored_name(matcher: &Matcher) -> Option<String> {
     (is_literal && name.len() <= MAX_BYTES && is_name(&name)).then_some(name)
 }
 
-fn is_branch_filter(expr: &Expr) -> bool {
-    matches!(expr, Expr::Atom(Atom::Branch(_)))
+/// Counts the filters of an expression that is one branch filter, or several joined by `or`.
+fn num_alternatives(expr: &Expr) -> Option<usize> {
+    match expr {
+        Expr::Atom(Atom::Branch(_)) => Some(1),
+        Expr::Or(members) => members.iter().map(num_alternatives).sum(),
+        _ => None,
+    }
 }
 
 fn branch_filter(atom: &Atom) -> Option<&Matcher> {
@@ -190,9 +285,13 @@ mod tests {
     fn split(text: &str) -> Option<(String, bool, String)> {
         let query = interpret(text, &Limits::default()).unwrap().query;
         assert_eq!(parse(&query.to_string(), &Limits::default()).unwrap(), query, "{text}");
-        let RevisionFilter { matcher, is_certain } = query.revision().unwrap()?;
+        let RevisionFilter { matchers, is_certain } = query.revision().unwrap()?;
         let rest = query.without_branch_filter().unwrap();
-        Some((matcher.source().to_owned(), is_certain, rest.to_string()))
+        Some((
+            matchers.iter().map(Matcher::source).collect::<Vec<_>>().join(" "),
+            is_certain,
+            rest.to_string(),
+        ))
     }
 
     #[test]
@@ -201,6 +300,10 @@ mod tests {
             ("x rev:at.time(1 year ago, main) y", "at.time(1 year ago, main)", true, "x y"),
             ("(x rev:refs/tags/v1.0)", "refs/tags/v1.0", true, "x"),
             ("x branch:release/2.x~3^2 count:5", "release/2.x~3^2", true, "x count:5"),
+            ("x (rev:a or rev:b~1)", "a b~1", true, "x"),
+            ("x rev:^main$", "^main$", false, "x"),
+            ("x rev:*refs/tags/v*", "*refs/tags/v*", true, "x"),
+            ("x rev:\"refs/tags/v1\"", "refs/tags/v1", true, "x"),
             ("rev:HEAD~", "HEAD~", true, "archived:yes"),
             ("(a or b) rev:v1.0+build", "v1.0+build", false, "a or b"),
             ("x rev:\"4f1c2ab\"", "4f1c2ab", false, "x"),
@@ -212,24 +315,37 @@ mod tests {
 
     #[test]
     fn branch_patterns_are_not_revisions() {
-        for text in [
-            "x",
-            "x rev:HEAD",
-            "x rev:v1.*",
-            "x rev:^main$",
-            "x rev:refs/tags/v*",
-            "x -rev:v1",
-            "x (rev:a or rev:b)",
-            "x or rev:a",
-        ] {
+        for text in
+            ["x", "x rev:HEAD", "x rev:v1.*", "x -rev:v1", "x (rev:a* or rev:HEAD)", "x or rev:a"]
+        {
             assert_eq!(split(text), None, "{text}");
         }
     }
 
     #[test]
     fn revision_that_does_not_apply_to_the_whole_query_is_an_error() {
-        for text in ["x -rev:main~1", "x or rev:main~1", "x rev:main~1 branch:main"] {
+        for text in
+            ["x -rev:main~1", "x or rev:main~1", "x rev:main~1 branch:main", "x rev:v1..main"]
+        {
             assert!(parse(text, &Limits::default()).unwrap().revision().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn other_revision_forms_are_marked_in_the_query() {
+        for value in [
+            "a...b",
+            "a..b..c",
+            "main@{1}",
+            "v1^{commit}",
+            "main~x",
+            "*!refs/heads/a",
+            "*refs/heads/:^main",
+            "refs/pull/1/head",
+            "refs/tags/v[12]",
+        ] {
+            let text = format!("type:diff x rev:{value}");
+            assert_eq!(&text[interpret(&text, &Limits::default()).unwrap_err().span], value);
         }
     }
 

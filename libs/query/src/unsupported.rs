@@ -151,13 +151,14 @@ fn name_at_revision(word: &Word<'_>) -> Option<QueryError> {
     let is_of_refs = revision.starts_with("*refs/");
     let is_revision =
         is_of_refs || is_revision(revision) && guess_syntax(word.raw) != MatcherSyntax::Glob;
-    if !is_name || !is_revision {
+    if !is_revision || !is_name && !is_of_refs {
         return None;
     }
     let at = word.span.end - revision.len() - 1;
     let message = "repo: does not accept a revision, which needs a filter of its own";
     let branches = branches(revision);
-    let hint = format!("write repo:{name} {branches}; if the name contains @, put it in quotes");
+    let repo = if name.is_empty() { String::new() } else { format!("repo:{name} ") };
+    let hint = format!("write {repo}{branches}; if the name contains @, put it in quotes");
     Some(QueryError::new(Unavailable, at..word.span.end, message).hint(hint))
 }
 

@@ -93,6 +93,11 @@ impl<'a> Resolver<'a> {
         found.map(|symbol| target(&symbol)).collect()
     }
 
+    /// Checks whether a file can be read and parsed. Otherwise nothing is found in it.
+    pub fn can_parse(&self, file: &FileId) -> bool {
+        self.session.file(file).is_some()
+    }
+
     /// Describes the definition whose name is at the position.
     pub fn hover(&self, file: &FileId, at: Position) -> Option<Hover> {
         self.symbol_at(file, at).map(|symbol| hover::describe(&symbol.file, &symbol))
@@ -144,6 +149,11 @@ impl<'a> Resolver<'a> {
             return Resolution::Unresolved;
         };
         let found = match meaning {
+            Meaning::Value(Value::Library(library))
+                if library.is_guess() && self.has_namesake(file, span) =>
+            {
+                Vec::new()
+            }
             Meaning::Value(Value::Library(library)) => {
                 return Resolution::External(library.origin.to_string());
             }
@@ -170,6 +180,14 @@ impl<'a> Resolver<'a> {
         if found.is_empty() { Resolution::Unresolved } else { Resolution::Resolved(found) }
     }
 
+    /// Checks whether the file's repository defines anything with this name.
+    fn has_namesake(&self, file: &File, span: Span) -> bool {
+        !self
+            .session
+            .candidates(span.of(&file.text), Some(&file.id.repo), &file.id, file)
+            .is_empty()
+    }
+
     /// Returns the declared property that the JavaScript shorthand `{ name }` sets. It precedes the
     /// variable, because a SCIP index has only the property.
     fn shorthand_property(&self, file: &Rc<File>, span: Span) -> Vec<Symbol> {
@@ -191,8 +209,14 @@ impl<'a> Resolver<'a> {
             }
             _ => self.symbols(meaning).iter().any(|found| is_target(&found.file.id, &|| found.file.position(found.span.start))),
         });
+        let is_certain = |meaning: &Meaning| match meaning {
+            Meaning::Value(Value::Library(library)) => {
+                !library.is_guess() && crate::modules::is_standard(&library.origin, file.dialect)
+            }
+            other => other.is_known(),
+        };
         // Only a plain name can refer to a local variable, and the scopes decide about that.
-        let is_decided = meanings.iter().all(Meaning::is_known)
+        let is_decided = meanings.iter().all(is_certain)
             || targets.iter().all(|target| target.is_local && target.kind != "field");
         match (is_same, is_decided) {
             (true, _) => Verdict::Same,

@@ -30,7 +30,7 @@ pub fn from_status(status: &Status) -> Option<CodedError> {
 
 /// Returns `None` if the error code is unknown.
 pub(crate) fn from_message(fault: &pb::Fault) -> Option<CodedError> {
-    let code = *Code::ALL.iter().find(|code| code.as_str() == fault.code)?;
+    let code = Code::parse(&fault.code)?;
     Some(CodedError {
         code,
         message: fault.message.clone(),

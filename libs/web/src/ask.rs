@@ -41,7 +41,7 @@ pub(super) async fn submit(
         Ok(if streams {
             ask::event_stream(answer)
         } else {
-            page(&call, &asked, &answer.collect::<Vec<_>>().await)
+            page(&call, &asked, &answer.events.collect::<Vec<_>>().await)
         })
     };
     respond.await.unwrap_or_else(|fault: CodedError| problem::page(Head::of(&call), &fault))

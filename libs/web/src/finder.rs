@@ -58,7 +58,7 @@ async fn list(visit: &Visit, question: PathQuestion) -> Result<Markup, CodedErro
     let answer = visit.state.root.paths(question.clone()).await?;
     if answer.found.is_empty() && !question.repo.is_empty() {
         let name = parse_repo_name(&question.repo)?;
-        visit.state.root.repository(&name).await?.ok_or_else(|| unknown_repository(&name))?;
+        visit.state.root.require_repository(&name).await?;
     }
     let (count, mut letters) = (answer.found.len() as u64, Letters::new(&question.letters));
     Ok(html! {

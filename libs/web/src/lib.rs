@@ -130,6 +130,11 @@ impl Visit {
     fn page(&self, title: &str, query: &str, body: &Markup) -> Response {
         layout::page(Head { title, query, ..Head::of(&self.state) }, body)
     }
+
+    /// Puts a warning about the gaps of all reads so far above `body`.
+    fn with_gaps(&self, body: &Markup) -> Markup {
+        maud::html! { (suggestions::gaps(&self.state.root.coverage())) (body) }
+    }
 }
 
 /// Creates a GET route that renders errors as HTML pages.

@@ -146,14 +146,14 @@ pub(super) async fn matches_in(
 /// Returns an error if an incomplete search may have missed the file. A shard that only lacks
 /// recent changes is not an error.
 fn unsearched(summary: &Summary) -> Option<CodedError> {
-    summary.missing.iter().find_map(|Missing { shard, code, reason }| {
+    summary.missing.iter().find_map(|Missing { shard, code, reason, .. }| {
         let has_answered = summary.shards.iter().any(|it| it.shard == *shard);
         let code = match code == Code::QueryDeadline.as_str() {
             true => Code::QueryDeadline,
             false if has_answered => return None,
             false => Code::ShardUnavailable,
         };
-        Some(CodedError::new(code, format!("shard {shard} was not fully searched: {reason}")))
+        Some(CodedError::new(code, format!("the file was not fully searched: {reason}")))
     })
 }
 

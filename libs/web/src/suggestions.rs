@@ -1,13 +1,10 @@
 //! Warnings about incomplete results, and suggestions that link to alternative queries.
 
-use crate::html::{Name, Text, address, quantity};
-use ax_model::Code;
-use ax_proto::search::{Advice, Missing, Summary};
+use crate::html::{Name, address};
+use ax_api::coverage::Coverage;
+use ax_proto::search::{Advice, Summary};
 use ax_query_node_search::root::describe_stale;
 use maud::{Markup, html};
-
-/// Maximum number of missing shards that are listed individually.
-const SHOWN_MISSING: usize = 5;
 
 /// Renders a box with one line per suggestion, or nothing if there are none.
 pub(super) fn list(advice: &[Advice], page: &'static str) -> Markup {
@@ -45,23 +42,24 @@ pub(super) fn suggestions(summary: &Summary) -> Vec<Advice> {
 
 /// Renders warnings if the results are out of date or incomplete.
 pub(super) fn partial(summary: &Summary) -> Markup {
-    // An ingest outage affects every shard, and has its own notice.
-    let is_of_shard = |missing: &&Missing| missing.code != Code::IngestDown.as_str();
-    let missing: Vec<_> = summary.missing.iter().filter(is_of_shard).collect();
-    let shards = quantity(missing.len() as u64, "shard is", "shards are");
     html! {
         @if let Some(notice) = describe_stale(&summary.stale) {
             div class="box warn" role="status" {
                 p { b { "Results may be out of date." } " " (Name(notice)) }
             }
         }
-        @if !missing.is_empty() {
+        (gaps(&Coverage::new(&summary.missing).without_ingest_outage()))
+    }
+}
+
+/// Renders a warning if a page has gaps.
+pub(super) fn gaps(coverage: &Coverage) -> Markup {
+    html! {
+        @if !coverage.gaps.is_empty() {
             div class="box warn" role="status" {
-                p { b { "Results are incomplete." } " " (shards) " missing or partly searched:" }
-                @for Missing { shard, code, reason } in missing.iter().take(SHOWN_MISSING) {
-                    p { "Shard " (shard) ": " (Text(code)) " " (Text(reason)) }
+                @for (number, notice) in coverage.notices().iter().enumerate() {
+                    p { @if number == 0 { b { "Results are incomplete:" } } @else { "Also:" } " " (Name(notice)) "." }
                 }
-                @if missing.len() > SHOWN_MISSING { p { "…" } }
             }
         }
     }

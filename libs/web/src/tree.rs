@@ -36,6 +36,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     // The summary lists every stale repository, but this page shows only one repository.
     listed.summary.stale = root.repo_stale_sources(name.as_str());
     if listed.found.is_empty() && repo.is_none() {
+        root.require_imported(name.as_str()).await?;
         return Err(unknown_repository(&name)
             .hint("the start page lists all repositories and their import progress"));
     }

@@ -75,7 +75,7 @@ impl Version {
         match (then, present) {
             (Ok(then), present) => Ok(now.earlier(then, commit, present.is_ok())),
             (Err(why), Ok(_)) => Ok(Self { age: Age::Instead(why.message), ..now }),
-            (Err(_), Err(fault)) => Err(fault),
+            (Err(why), Err(fault)) => Err(if why.code.is_temporary() { why } else { fault }),
         }
     }
 

@@ -74,7 +74,6 @@ impl IngestConfig {
             fetch_timeout: self.fetch_timeout,
             access: self.access.clone(),
             paths: Default::default(),
-            has_tags: false,
         }
     }
 }

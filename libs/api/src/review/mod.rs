@@ -3,6 +3,7 @@
 mod sarif;
 mod text;
 
+use crate::coverage::Coverage;
 use crate::navigate::Certainty;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -36,6 +37,10 @@ pub struct ReviewBody {
     pub summary_error: String,
     /// The parts that could not be checked. The report is complete if there are none.
     pub gaps: Vec<String>,
+    /// The parts that were not examined, and why.
+    pub coverage: Coverage,
+    /// Whether all secrets and callers were checked. Gaps in tests, monitors and reviewers do not count.
+    pub conclusive: bool,
 }
 
 /// A change to a definition that other code may depend on.

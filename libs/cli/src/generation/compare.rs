@@ -107,8 +107,11 @@ async fn count(
         answer => answer?.body.summary,
     };
 
-    if summary.partial {
-        let why = summary.missing.first().map_or("", |missing| &missing.reason);
+    // A repository that is not imported is missing from both generations alike.
+    if let Some(gap) =
+        summary.missing.iter().find(|gap| gap.code != ax_model::Code::NotImported.as_str())
+    {
+        let why = &gap.reason;
         return Err(ApiError::Aborted(format!(
             "cannot compare while generation {generation} returns partial results: {}\ntry \
              again, or switch with --force",

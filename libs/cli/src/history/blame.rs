@@ -36,6 +36,7 @@ pub async fn run(args: BlameArgs) -> Result<ExitCode, ApiError> {
         return Err(ApiError::Aborted(message));
     }
     let blame = target.select(api.call(GET_BLAME, [])).send().await?;
+    crate::suggestions::print_gaps(&blame.coverage, &[]);
     if args.output.json {
         print(&mut out, blame.json_items("ranges").iter().map(ToString::to_string))?;
     } else {

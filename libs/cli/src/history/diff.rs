@@ -41,6 +41,7 @@ pub async fn run(args: DiffArgs) -> Result<ExitCode, ApiError> {
         let request = Target { rev, ..target }.select(api.call(GET_DIFF, [])).query("base", base);
         let request = request.query("merge_base", target.rev.contains("..."));
         let (page, mut lines) = (request.query("cursor", &from).send().await?, Vec::new());
+        crate::suggestions::print_gaps(&page.coverage, &[]);
         if args.output.json {
             lines.push(page.json.to_string());
         } else {

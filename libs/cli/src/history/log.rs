@@ -34,6 +34,7 @@ pub async fn run(args: LogArgs) -> Result<ExitCode, ApiError> {
     let (api, mut out) = (Client::new(&args.output.server.server)?, args.output.pager());
     let (target, styles) = (Target::find(&api, &args.target).await?, Styles::for_stdout());
     let (limit, mut printed, mut cursor) = (args.limit, 0, Some(String::new()));
+    let mut coverage = Default::default();
     while let Some(from) = cursor.take_if(|_| printed < limit) {
         let request = target.select(api.call(LIST_COMMITS, [])).query("cursor", from);
         let page = request.query("limit", MAX_COMMITS.min(limit - printed)).send().await?;
@@ -42,11 +43,15 @@ pub async fn run(args: LogArgs) -> Result<ExitCode, ApiError> {
         } else {
             print(&mut out, page.commits.iter().map(|commit| row(commit, styles)))?
         };
+        coverage = page.coverage.clone();
         printed += page.commits.len() as u32;
         cursor = page.next.clone().filter(|_| is_open);
     }
     written(out.finish())?;
-    if printed == 0 {
+    crate::suggestions::print_gaps(&coverage, &[]);
+    if printed == 0 && !coverage.gaps.is_empty() {
+        return Ok(ExitCode::from(2));
+    } else if printed == 0 {
         eprintln!("No commit changed `{}`.", visible(target.path));
     } else if cursor.is_some() {
         eprintln!("Stopped at the limit of {limit}. To see any older commits, increase --limit.");

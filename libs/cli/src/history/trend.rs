@@ -113,7 +113,14 @@ fn report(trend: &TrendBody) -> u8 {
         let message = format!("{}: {}: {}", series.repo, series.code, series.reason);
         eprintln!("ax: incomplete: {}", visible(&message));
     }
-    crate::suggestions::print_missing_shards(&trend.missing, &[]);
+    let mut others = trend.coverage.clone();
+    others.gaps.retain(|gap| {
+        !trend
+            .repositories
+            .iter()
+            .any(|series| series.repo == gap.repo && !series.reason.is_empty())
+    });
+    crate::suggestions::print_gaps(&others, &trend.missing);
     if trend.repositories.iter().any(|series| series.code == ax_model::Code::QueryDeadline.as_str())
     {
         eprintln!("ax: run the command again to continue, or increase --timeout");

@@ -43,6 +43,7 @@ pub(super) fn settings(monitor: &MonitorBody, server: &str) {
     for (name, value) in facts.iter().filter(|(_, value)| !value.is_empty()) {
         line(format!("{name:<8} {}", visible(value)));
     }
+    warnings(&monitor.warnings);
 }
 
 pub(super) fn details(MonitorDetails { monitor, events }: &MonitorDetails, server: &str) {
@@ -71,9 +72,11 @@ pub(super) fn preview(preview: &MonitorPreview) -> Result<(), ApiError> {
             .try_for_each(|found| commit::print(&mut out, found, styles, true, true)),
     )?;
     line(preview.summary());
-    preview
-        .missing
-        .iter()
-        .for_each(|missing| eprintln!("ax: not checked: {}", visible(&missing.reason)));
+    crate::suggestions::print_gaps(&preview.coverage, &preview.missing);
+    warnings(&preview.warnings);
     Ok(())
+}
+
+pub(super) fn warnings(texts: &[String]) {
+    texts.iter().for_each(|text| eprintln!("ax: warning: {}", visible(text)));
 }

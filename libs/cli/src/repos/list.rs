@@ -25,9 +25,7 @@ pub async fn all(api: &Client) -> Result<Vec<Reply<KnownRepository>>, ApiError> 
         for repository in page.json_items("repositories") {
             repositories.push(Reply::from_json(repository.clone())?);
         }
-        for missing in &page.missing {
-            eprintln!("ax: not listed: shard {}: {}", missing.shard, visible(&missing.reason));
-        }
+        crate::suggestions::print_gaps(&page.coverage, &page.missing);
         if !page.more {
             return Ok(repositories);
         }

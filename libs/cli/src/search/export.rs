@@ -129,10 +129,10 @@ impl Export {
         let Some(summary) = self.summary else {
             return Err(ApiError::Unreadable("the stream ended unexpectedly".to_owned()));
         };
-        suggestions::print_missing_shards(&summary.missing, &summary.shards);
+        suggestions::print_gaps(&summary.coverage, &summary.missing);
         suggestions::print_suggestions(&summary.advice);
         let cause = if summary.partial {
-            "part of the index is unavailable or out of date, or the search timed out"
+            "some code was not searched"
         } else if (summary.more && !limits_files) || (self.has_more_lines && !limits_lines) {
             "the results exceed the server's size limit; narrow the query"
         } else {

@@ -176,7 +176,7 @@ impl Printer {
         if !self.count {
             self.print_truncation_notice(more);
         }
-        suggestions::print_missing_shards(&summary.missing, &summary.shards);
+        suggestions::print_gaps(&summary.coverage, &summary.missing);
         suggestions::print_suggestions(&summary.advice);
         self.outcome = Some(Outcome { num_files: files, partial });
         Ok(())

@@ -24,6 +24,4 @@ pub struct SourceConfig {
     pub access: Access,
     /// Rules that select the repository's files.
     pub paths: PathRules,
-    /// Whether the registration selects any tags.
-    pub has_tags: bool,
 }

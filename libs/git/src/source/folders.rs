@@ -25,15 +25,13 @@ pub struct GitFolders {
     git_dir: PathBuf,
     /// Directory that contains the branches, shared by all worktrees.
     common_dir: PathBuf,
-    /// Whether a change of the tags matters.
-    pub(super) has_tags: bool,
 }
 
 impl GitFolders {
     /// Collects the directories of an open repository.
     pub fn new(place: &Path, repo: &gix::Repository) -> Self {
         let (git_dir, common_dir) = (repo.git_dir().to_owned(), repo.common_dir().to_owned());
-        Self { place: place.to_owned(), git_dir, common_dir, has_tags: false }
+        Self { place: place.to_owned(), git_dir, common_dir }
     }
 
     /// Watches the files and directories that store branches. Symlinks are not followed, so a
@@ -85,7 +83,7 @@ impl GitFolders {
 
     /// Returns the directories of the remote-tracking branches and of the tags, if they exist.
     fn optional_folders(&self) -> impl Iterator<Item = PathBuf> {
-        let names = ["refs/remotes"].into_iter().chain(self.has_tags.then_some("refs/tags"));
+        let names = ["refs/remotes", "refs/tags"].into_iter();
         names.map(|name| self.common_dir.join(name)).filter(|path| path.is_dir())
     }
 }

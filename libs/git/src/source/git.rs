@@ -46,7 +46,7 @@ pub struct Refs {
     pub heads: Vec<(String, ObjectId)>,
     /// Remote-tracking branches of `origin`, named like `origin/main`, sorted by name.
     pub tracking: Vec<(String, ObjectId)>,
-    /// Tag names and their unpeeled targets, sorted by name. Empty unless tags are indexed.
+    /// Tag names and their unpeeled targets, sorted by name.
     pub tags: Vec<(String, ObjectId)>,
     /// Modification time of the git configuration.
     pub configured_at: Option<SystemTime>,
@@ -117,24 +117,15 @@ impl GitRepo {
         self.repo.to_thread_local().common_dir().join("config")
     }
 
-    /// Makes [`Self::refs`] and [`Self::folders`] cover the tags too. That is optional, because
-    /// thousands of idle repositories would pay for it in every check.
-    pub(super) fn with_tags(mut self, has_tags: bool) -> Self {
-        self.folders.has_tags = has_tags;
-        self
-    }
-
     /// Opens the repository at `path` again, with the same settings.
     pub(super) fn reopened(&self, path: &Path) -> Result<Self, SourceError> {
-        Ok(Self::open_for_snapshot(path, &self.place)?.with_tags(self.folders.has_tags))
+        Self::open_for_snapshot(path, &self.place)
     }
 
-    /// Reads the current branches, and the tags if they are indexed.
+    /// Reads the current branches and tags.
     pub fn refs(&self) -> Result<Refs, SourceError> {
         let mut refs = self.branches()?;
-        if self.folders.has_tags {
-            refs.tags = tags::read(&self.repo.to_thread_local())?;
-        }
+        refs.tags = tags::read(&self.repo.to_thread_local())?;
         Ok(refs)
     }
 

@@ -90,6 +90,8 @@ pub struct Snapshot {
     pub notes: SourceNotes,
     /// The files of a plain directory. For git, the contents are in `trees`.
     pub files: Option<Arc<directory::LiveFiles>>,
+    /// The names of all tags, whether or not they are indexed.
+    pub tags: ax_proto::cluster::TagHashes,
 }
 
 impl Source {
@@ -100,8 +102,7 @@ impl Source {
                 let submodules =
                     Box::new(Submodules::new(config, name, source, Some(*url.clone())));
                 let mirror = Mirror::open(&config.data_dir, name, source, url)?;
-                let repo = GitRepo::open_for_snapshot(mirror.path(), &without_secrets(source))?
-                    .with_tags(config.has_tags);
+                let repo = GitRepo::open_for_snapshot(mirror.path(), &without_secrets(source))?;
                 let mirror = Some(Box::new((mirror, config.access.clone())));
                 let selection = Box::new(Selection::new(&config.paths));
                 Ok(Self::Git(GitSource { repo, is_used: false, mirror, submodules, selection }))
@@ -121,7 +122,7 @@ impl Source {
             reason: error.to_string(),
         })?;
         if GitRepo::looks_like_one(path) {
-            let repo = GitRepo::open_for_snapshot(path, &place)?.with_tags(config.has_tags);
+            let repo = GitRepo::open_for_snapshot(path, &place)?;
             let submodules = Box::new(Submodules::new(config, name, &place, repo.origin()));
             let selection = Box::new(Selection::new(&config.paths));
             let git = GitSource { repo, is_used: false, mirror: None, submodules, selection };
@@ -293,6 +294,7 @@ impl GitSource {
                 limits: options.limits,
                 facts: options.facts.or(own).with_defaults(),
             },
+            tags: tags::hashes(&refs.tags),
             default_branch: refs.default_branch,
             left_out,
             over_limit,

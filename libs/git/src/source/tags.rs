@@ -5,10 +5,13 @@
 
 use super::{BranchTip, Refs, SnapshotOptions, choose, compile_branches, git, reftable};
 use crate::{SourceError, error::explain, tree_diff::key_path};
+use ax_proto::cluster::TagHashes;
 use gix::{ObjectId, bstr::ByteSlice, objs::Kind};
 
 /// The prefix of a tag's full name.
 pub const PREFIX: &str = "refs/tags/";
+/// The hashes are part of every progress report, in which this many take 32 KiB.
+const MAX_HASHES: usize = 8192;
 
 /// Checks whether a registration's branch pattern selects tags.
 pub fn is_pattern(pattern: &str) -> bool {
@@ -35,6 +38,22 @@ pub(super) fn read(repo: &gix::Repository) -> Result<Vec<(String, ObjectId)>, So
         .collect();
     tags.sort();
     Ok(tags)
+}
+
+/// Returns the names of the tags that match a glob, in order.
+pub fn matching(repo: &gix::Repository, glob: &str) -> Result<Vec<String>, SourceError> {
+    let glob = compile_branches(&[glob.to_owned()])?;
+    Ok(read(repo)?.into_iter().map(|(name, _)| name).filter(|name| glob.is_match(name)).collect())
+}
+
+/// Summarises the names of the tags for query nodes.
+pub(super) fn hashes(tags: &[(String, ObjectId)]) -> TagHashes {
+    if tags.len() > MAX_HASHES {
+        return TagHashes { hashes: Vec::new(), is_overflowing: true };
+    }
+    let mut hashes: Vec<_> = tags.iter().map(|(name, _)| ax_model::tag_hash(name)).collect();
+    hashes.sort_unstable();
+    TagHashes { hashes, is_overflowing: false }
 }
 
 /// Selects the newest tags that match the tag patterns in `options`. The others are not listed as

@@ -99,7 +99,10 @@ impl<'a> Conversation<'a> {
         self.tool(tool, arguments).await.map_err(|text| {
             // The tool's code and hint are meant for an agent.
             let line = text.lines().next().unwrap_or_default();
-            CodedError::new(Code::BadRequest, line.split_once(": ").map_or(line, |it| it.1))
+            CodedError::new(
+                outage(line).unwrap_or(Code::BadRequest),
+                line.split_once(": ").map_or(line, |it| it.1),
+            )
         })?;
         Ok(question.to_owned())
     }
@@ -171,6 +174,11 @@ impl<'a> Conversation<'a> {
     fn emit(&self, events: impl IntoIterator<Item = AskEvent>) {
         events.into_iter().for_each(|event| drop(self.events.send(event)));
     }
+}
+
+/// Returns the code of a tool's error message, if it reports an outage or a timeout.
+fn outage(error: &str) -> Option<Code> {
+    Code::parse(error.split(':').next()?).filter(|code| code.is_temporary())
 }
 
 fn is_cut_short(reply: &Reply) -> Result<bool, CodedError> {

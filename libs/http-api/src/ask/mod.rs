@@ -12,6 +12,7 @@ use ax_api::ask::{AskEvent, AskRequest};
 use ax_llm::ToolSpec;
 use ax_model::{Code, CodedError};
 use ax_query_node_auth::AuditEntry;
+use ax_query_node_search::root::Root;
 use axum::{
     Extension,
     extract::Request,
@@ -30,7 +31,12 @@ use tokio_stream::wrappers::UnboundedReceiverStream;
 const MAX_QUESTION_BYTES: usize = 4_000;
 
 /// The events of an answer. Dropping the stream stops the model. The token budget bounds its length.
-pub type Answer = UnboundedReceiverStream<AskEvent>;
+pub struct Answer {
+    /// The events.
+    pub events: UnboundedReceiverStream<AskEvent>,
+    /// The handle through which the tools read.
+    root: Root,
+}
 
 /// The output of a tool, or its error message. With `async_trait` instead, proving that the tools'
 /// futures are `Send` takes most of their compile time.
@@ -47,6 +53,15 @@ pub trait Toolbox: Send + Sync {
         name: &'a str,
         arguments: Value,
     ) -> ToolFuture<'a>;
+}
+
+/// A new field in [`AskEvent::Done`] would break the patterns of Rust clients, so it is added here.
+#[derive(serde::Serialize)]
+struct CoveredEvent {
+    #[serde(flatten)]
+    event: AskEvent,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    coverage: Option<ax_api::coverage::Coverage>,
 }
 
 pub(crate) enum Task {
@@ -66,7 +81,11 @@ pub(crate) async fn route(
 
 /// Sends an answer as server-sent events.
 pub fn event_stream(answer: Answer) -> Response {
-    let events = Sse::new(answer.map(|event| Event::default().json_data(event)));
+    let Answer { events, root } = answer;
+    let events = Sse::new(events.map(move |event| {
+        let coverage = matches!(event, AskEvent::Done { .. }).then(|| root.coverage());
+        Event::default().json_data(CoveredEvent { event, coverage })
+    }));
     ([("x-accel-buffering", "no")], events.keep_alive(KeepAlive::default())).into_response()
 }
 
@@ -112,12 +131,22 @@ pub(crate) async fn start(
     };
     let (slot, call) = (models.chat_slot().ok_or_else(busy)?, call.for_models().await?);
     let (events, answer) = mpsc::unbounded_channel();
+    let root = call.root.clone();
     tokio::spawn(async move {
         let last = run_audited(&call, &task, audit_entry(&call, &task, repo, id), &events).await;
         drop(slot);
+        let notices = call.root.coverage().notices().join("; ");
+        if !notices.is_empty() && matches!((&task, &last), (Task::Answer(_), AskEvent::Done { .. }))
+        {
+            events
+                .send(AskEvent::Text {
+                    text: format!("\n\nThe answer may be incomplete: {notices}."),
+                })
+                .ok();
+        }
         events.send(last).ok();
     });
-    Ok(Answer::new(answer))
+    Ok(Answer { events: answer.into(), root })
 }
 
 /// Runs a conversation within its time limit, and returns its last event.

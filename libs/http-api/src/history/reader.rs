@@ -5,7 +5,7 @@ use crate::{HttpState, parse_repo_name};
 use ax_api::history::{BlameBody, CommitsBody, DiffBody};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
-use ax_query_node_search::root::{FoundFile, Resolution, outdated_ingest, unknown_repository};
+use ax_query_node_search::root::{FoundFile, Resolution, outdated_ingest};
 use ax_syntax::notebook;
 
 /// The history of a repository that the caller may read.
@@ -34,7 +34,7 @@ impl<'a> RepoHistory<'a> {
     /// Looks up a repository. `state` must be the caller's, so that permissions apply.
     pub async fn open(state: &'a HttpState, name: &str) -> Result<Self, CodedError> {
         let name = parse_repo_name(name)?;
-        let repo = state.root.repository(&name).await?.ok_or_else(|| unknown_repository(&name))?;
+        let repo = state.root.require_repository(&name).await?;
         Ok(Self { state, repo })
     }
 
@@ -49,7 +49,11 @@ impl<'a> RepoHistory<'a> {
         let from = if cursor.is_empty() { self.resolve(rev).await? } else { cursor.to_owned() };
         let request = HistoryRequest { limit, ..self.request(HistoryPart::Log, &from, path) };
         let HistoryResponse { commits, next, .. } = self.state.root.ask_history(request).await?;
-        Ok(CommitsBody { commits: convert(commits), next: non_empty(next) })
+        Ok(CommitsBody {
+            commits: convert(commits),
+            next: non_empty(next),
+            coverage: self.state.root.coverage(),
+        })
     }
 
     /// Returns the cursor of a diff's first page. A cursor contains both commit IDs, so that a push
@@ -85,6 +89,7 @@ impl<'a> RepoHistory<'a> {
             more_commits: diff.more_commits,
             num_files: diff.num_files,
             files: diff.files,
+            coverage: self.state.root.coverage(),
             next: non_empty(response.next).map(|after| format!("{base}.{rev}.{after}")),
         })
     }
@@ -99,7 +104,12 @@ impl<'a> RepoHistory<'a> {
         let rev = self.resolve(rev).await?;
         let response =
             self.state.root.ask_history(self.request(HistoryPart::Blame, &rev, path)).await?;
-        Ok(BlameBody { rev, blob: response.blob, ranges: convert(response.commits) })
+        Ok(BlameBody {
+            rev,
+            blob: response.blob,
+            ranges: convert(response.commits),
+            coverage: self.state.root.coverage(),
+        })
     }
 
     /// Returns a file at a revision.
@@ -112,7 +122,10 @@ impl<'a> RepoHistory<'a> {
     pub async fn resolve(&self, rev: &str) -> Result<String, CodedError> {
         match self.state.root.resolve_revision(&self.repo, rev).await? {
             Resolution::Commit(id) => Ok(id),
-            Resolution::Unknown(reason) => Err(unavailable(reason).hint(self.revision_hint())),
+            Resolution::Unknown(reason) => {
+                let reasons = [vec![reason], self.state.root.coverage().notices()].concat();
+                Err(unavailable(reasons.join("; ")).hint(self.revision_hint()))
+            }
         }
     }
 

@@ -48,7 +48,7 @@ pub(super) async fn show(
     let monitor: Monitor = owned::find(&call, path_param(&path, "monitor")).await?;
     let events = readable_events(require_cluster(&call)?, &call.root, &monitor).await?.into_iter();
     let events = events.map(|(event, is_queued)| LoggedEventBody::new(event, is_queued)).collect();
-    Ok(Json(MonitorDetails { monitor: shown(&call, &monitor).await, events }))
+    Ok(Json(MonitorDetails { monitor: with_warnings(&call, &monitor).await, events }))
 }
 
 pub(super) async fn preview(
@@ -66,8 +66,8 @@ pub(super) async fn add(
     let example = r#"{"name": "old API", "query": "legacy_call", "webhooks": ["https://…"]}"#;
     let new: NewMonitor = parse_json_body(request, example).await?;
     let name = owned::check_name(&new.name, &new.query)?;
-    let (query, _) =
-        call.root.monitor_query(&new.query).await.map_err(|fault| fault.in_field("query"))?;
+    let query =
+        query_to_save(&call, &name, &new.query).await.map_err(|fault| fault.in_field("query"))?;
     let (targets, owner) = (targets(&call, &new)?, call.caller.as_owner());
     require_cluster(&call)?.require_history().await?;
     let build = |id, number: u64, old: Option<Monitor>| {
@@ -95,7 +95,7 @@ pub(super) async fn add(
         }
     };
     let monitor = owned::save(&call, &name, new.replace, build).await?;
-    Ok((audited(&monitor), Json(shown(&call, &monitor).await)))
+    Ok((audited(&monitor), Json(with_warnings(&call, &monitor).await)))
 }
 
 pub(super) async fn remove(
@@ -104,6 +104,27 @@ pub(super) async fn remove(
 ) -> Result<impl Reply<MonitorBody>, HttpError> {
     let monitor: Monitor = owned::remove(&call, path_param(&path, "monitor")).await?;
     Ok((audited(&monitor), Json(shown(&call, &monitor).await)))
+}
+
+/// An existing monitor keeps the meaning of its query when it is paused or gets other targets.
+async fn query_to_save(
+    call: &CallerContext,
+    name: &str,
+    typed: &str,
+) -> Result<String, CodedError> {
+    let (query, _) = call.root.monitor_query(typed).await?;
+    let id = ax_cluster::monitors::derive_id(&[&call.caller.as_owner().id, name]);
+    if owned::find::<Monitor>(call, &id).await.is_ok_and(|old| old.query == query) {
+        return Ok(query);
+    }
+    Ok(call.root.new_monitor_query(typed).await?.0)
+}
+
+async fn with_warnings(call: &CallerContext, monitor: &Monitor) -> MonitorBody {
+    MonitorBody {
+        warnings: call.root.monitor_warnings(&monitor.query).await,
+        ..shown(call, monitor).await
+    }
 }
 
 fn targets(call: &CallerContext, new: &NewMonitor) -> Result<Vec<Target>, CodedError> {
@@ -173,6 +194,7 @@ async fn shown(call: &CallerContext, monitor: &Monitor) -> MonitorBody {
         webhooks: addresses(TargetKind::Webhook),
         slack: addresses(TargetKind::Slack),
         emails: addresses(TargetKind::Email),
+        warnings: Vec::new(),
         problem: problem(call, monitor).await.unwrap_or_default(),
     }
 }

@@ -41,8 +41,8 @@ impl Review<'_> {
             .filter(|it| seen.insert(*it))
             .collect();
         let (navigator, cursor) = (self.call.navigator(), self.indexed_definition(old).await);
-        let mut is_cut = has_more || repos.len() > MAX_REPOSITORIES;
-        for repo in repos.into_iter().take(MAX_REPOSITORIES) {
+        let max = self.call.root.limits().cap(MAX_REPOSITORIES); let mut is_cut = has_more || repos.len() > max;
+        for repo in repos.into_iter().take(max) {
             let filter = ReferenceFilter {
                 language: old.language.to_owned(),
                 repo: repo.clone(),
@@ -62,7 +62,7 @@ impl Review<'_> {
                         .await?
                 }
             };
-            self.note_missing(&found.summary);
+
             is_cut |= found.summary.more;
             for it in &found.files {
                 let has_namesake = old.container.is_none()
@@ -87,11 +87,11 @@ impl Review<'_> {
                     .any(|next| it.text.contains(&format!("{name}{next}")))
             });
         }
-        if is_cut && callers.is_empty() {
-            self.gap(format!(
-                "the name of {} is too common to check all of its uses",
-                old.full_name()
-            ));
+        if is_cut {
+            self.gap(
+                ax_model::Code::LimitReached,
+                format!("the name of {} is too common to check all of its uses", old.full_name()),
+            );
         }
         callers.sort_by_key(|it| std::cmp::Reverse(it.certainty));
         callers.truncate(MAX_CALLERS);
@@ -157,7 +157,7 @@ impl Review<'_> {
 
     fn navigate_options(&self) -> NavigateOptions {
         NavigateOptions {
-            limit: FILES_PER_REPOSITORY,
+            limit: FILES_PER_REPOSITORY.min(self.call.root.limits().max_limit),
             timeout: self.time_left(),
             ..Default::default()
         }

@@ -24,16 +24,13 @@ use ax_api::{
     history::DiffBody,
     review::{CodeLine, ReviewBody},
 };
-use ax_model::CodedError;
-use ax_proto::search::{FileMatch, HistoryRequest, SearchOptions, Summary};
+use ax_model::{Code, CodedError};
+use ax_proto::search::{FileMatch, HistoryRequest, SearchOptions};
 use ax_query::{Atom, Expr, Field, Pattern};
 use changed_file::ChangedFile;
 use futures::future::BoxFuture;
-use parking_lot::Mutex;
-use std::{
-    collections::BTreeSet,
-    time::{Duration, Instant},
-};
+
+use std::time::{Duration, Instant};
 
 const MAX_FILES: usize = 1_000;
 const MAX_DIFF_BYTES: usize = 32 << 20;
@@ -44,7 +41,6 @@ struct Review<'a> {
     history: RepoHistory<'a>,
     files: Vec<ChangedFile>,
     deadline: Instant,
-    gaps: Mutex<BTreeSet<String>>,
 }
 
 /// Reviews the changes in `[repo, base, head]` since the two revisions diverged.
@@ -62,7 +58,7 @@ async fn report(
     time: Duration,
 ) -> Result<(ReviewBody, Vec<ChangedFile>), CodedError> {
     let (deadline, history) = (Instant::now() + time, RepoHistory::open(call, repo).await?);
-    let mut review = Review { call, history, files: Vec::new(), deadline, gaps: Mutex::default() };
+    let mut review = Review { call, history, files: Vec::new(), deadline };
     let diff = review.read_diff(base, head).await?;
     let (base, head) = (diff.base.clone().unwrap_or_default(), diff.commit.id.clone());
     review.parse_files(&base).await;
@@ -74,13 +70,12 @@ async fn report(
         ..Default::default()
     };
     body.secrets = review.files.iter().flat_map(secrets::added).collect();
-    body.monitors = review.step("monitors", Box::pin(review.monitors(&diff))).await;
-    body.reviewers = review.step("code owners", Box::pin(review.owners())).await;
+
     for file in review.files.iter().filter(|it| interface::has_unknown_exports(it)) {
-        review.gap(format!(
-            "{} changes a wildcard export, whose names were not checked",
-            file.path()
-        ));
+        review.gap(
+            Code::NotParsed,
+            format!("{} changes a wildcard export, whose names were not checked", file.path()),
+        );
     }
     let mut changes = interface::changes(&review.files);
     review.truncate(&mut changes, MAX_DEFINITIONS, "changed definitions were checked for callers");
@@ -90,9 +85,14 @@ async fn report(
             body.interface_changes.push(change);
         }
     }
+    // The remaining steps only advise, so their gaps cannot change the verdict.
+    body.conclusive = call.root.coverage().complete;
+    body.monitors = review.step("monitors", Box::pin(review.monitors(&diff))).await;
+    body.reviewers = review.step("code owners", Box::pin(review.owners())).await;
     body.changed_code = review.step("tests", Box::pin(review.changed_code(&body.head))).await;
     body.reviewers.extend(review.step("authors", Box::pin(review.earlier_authors(&diff))).await);
-    body.gaps = review.gaps.into_inner().into_iter().collect();
+    body.coverage = call.root.coverage();
+    body.gaps = body.coverage.all_notices();
     Ok((body, review.files))
 }
 
@@ -116,15 +116,18 @@ impl Review<'_> {
                 page.files.drain(..).map(|diff| ChangedFile { diff, ..Default::default() }),
             );
             let Some(next) = page.next.take() else { return Ok(page) };
-            if self.files.len() >= MAX_FILES
+            if self.files.len() >= self.call.root.limits().cap(MAX_FILES)
                 || num_bytes > MAX_DIFF_BYTES
                 || Instant::now() >= self.deadline
             {
-                self.gap(format!(
-                    "only {} of the {} changed files were read",
-                    self.files.len(),
-                    page.num_files
-                ));
+                self.gap(
+                    Code::LimitReached,
+                    format!(
+                        "only {} of the {} changed files were read",
+                        self.files.len(),
+                        page.num_files
+                    ),
+                );
                 return Ok(page);
             }
             cursor = next;
@@ -155,7 +158,7 @@ impl Review<'_> {
             .iter()
             .any(|it| diff.omitted.contains(it));
         if !diff.omitted.is_empty() && !has_no_text_change {
-            self.gap(format!("{path} was not read: {}", diff.omitted));
+            self.gap(Code::NoHistory, format!("{path} was not read: {}", diff.omitted));
         }
         if !is_source || !diff.omitted.is_empty() || is_test {
             return Ok(None);
@@ -175,7 +178,7 @@ impl Review<'_> {
             ChangedFile::parse(diff, &String::from_utf8_lossy(&old))
         })
         .await?;
-        Ok(parsed.inspect_err(|error| self.gap(format!("{path}: {error}"))).ok())
+        Ok(parsed.inspect_err(|error| self.gap(Code::NotParsed, format!("{path}: {error}"))).ok())
     }
 
     /// Runs a step within the deadline. A failure becomes a gap and an empty result.
@@ -190,12 +193,12 @@ impl Review<'_> {
         } else {
             None
         };
-        let reason = match result.filter(|_| is_in_time()) {
+        let (code, reason) = match result.filter(|_| is_in_time()) {
             Some(Ok(value)) => return value,
-            Some(Err(fault)) => fault.message,
-            None => "the deadline expired; raise the timeout".to_owned(),
+            Some(Err(fault)) => (fault.code, fault.message),
+            None => (Code::QueryDeadline, "the deadline expired; raise the timeout".to_owned()),
         };
-        self.gap(format!("not all {subject} were checked: {reason}"));
+        self.gap(code, format!("not all {subject} were checked: {reason}"));
         T::default()
     }
 
@@ -203,7 +206,7 @@ impl Review<'_> {
     async fn search(&self, query: String) -> Result<(Vec<FileMatch>, bool), CodedError> {
         let (root, timeout_ms) = (&self.call.root, self.time_left().as_millis() as u32);
         let (limit, max_lines_per_file) =
-            (root.limits().max_limit.min(1_000), root.limits().max_lines_per_file);
+            (root.limits().max_limit.min(root.limits().cap(MAX_FILES) as u32), root.limits().max_lines_per_file);
         let found = root
             .search_auxiliary(
                 &query,
@@ -211,26 +214,19 @@ impl Review<'_> {
             )
             .await?;
         let summary = found.summary.unwrap_or_default();
-        self.note_missing(&summary);
+
         Ok((found.files, summary.more))
     }
 
-    fn note_missing(&self, summary: &Summary) {
-        summary
-            .missing
-            .iter()
-            .for_each(|it| self.gap(format!("a search was partial: {}", it.reason)));
-    }
-
     fn truncate<T>(&self, items: &mut Vec<T>, limit: usize, what: &str) {
-        if items.len() > limit {
-            self.gap(format!("only {limit} of the {} {what}", items.len()));
+        let limit = self.call.root.limits().cap(limit);if items.len() > limit {
+            self.gap(Code::LimitReached, format!("only {limit} of the {} {what}", items.len()));
             items.truncate(limit);
         }
     }
 
-    fn gap(&self, text: String) {
-        self.gaps.lock().insert(text);
+    fn gap(&self, code: Code, text: String) {
+        self.call.root.record_gap(self.repo(), code, text);
     }
 
     fn repo(&self) -> &str {

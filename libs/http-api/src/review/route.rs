@@ -76,7 +76,7 @@ async fn summarise(
     let task = Task::Summarise(format!("{:.MAX_PROMPT_CHARS$}", lines.join("\n")));
     let answer =
         ask::start(call, body.repo.clone(), task, id).await.map_err(|fault| fault.message)?;
-    let mut events: Vec<_> = answer.collect().await;
+    let mut events: Vec<_> = answer.events.collect().await;
     if let Some(AskEvent::Error { text, .. }) = events.pop() {
         return Err(text);
     }

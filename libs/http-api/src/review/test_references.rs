@@ -25,7 +25,10 @@ impl Review<'_> {
         let (files, has_more) =
             self.search(format!("{query} file:/(?i)test|spec|e2e/ rev:{head}~0")).await?;
         if has_more {
-            self.gap("too many tests name the changed functions to read them all".to_owned());
+            self.gap(
+                ax_model::Code::LimitReached,
+                "too many tests name the changed functions to read them all".to_owned(),
+            );
         }
         let tests = files.iter().filter(|file| ax_engine::is_test_path(&file.path));
         let lines =

@@ -21,7 +21,7 @@ use std::{
 };
 
 pub(crate) const PARAMETERS: &[&str] = &["pattern", "replacement", "regex", "filter", "timeout"];
-const MAX_FILES: u32 = 5_000;
+const MAX_FILES: usize = 5_000;
 const NARROW: &str = "select fewer files with a filter, such as repo:NAME or -file:PATH";
 
 pub(crate) async fn rewrite(
@@ -43,7 +43,8 @@ pub(crate) async fn rewrite(
         repositories.push(job.repository(files).await?);
     }
     repositories.retain(|it| !it.files.is_empty());
-    Ok(Json(RewriteBody { repositories, notes }))
+    require_complete(root, None)?;
+    Ok(Json(RewriteBody { repositories, notes, coverage: root.coverage() }))
 }
 
 /// Returns the `timeout` of a request that does much more than one search.
@@ -76,6 +77,7 @@ async fn build_query(root: &Root, params: &Params) -> Result<Query, CodedError> 
                 .in_field("filter")
                 .hint("use filters such as repo:, file:, lang: or content:"));
         }
+        let filter = root.with_exact_branches(&filter).await?.map_or(filter, Arc::new);
         query.case = filter.case;
         query.expr = Expr::all([query.expr.clone(), filter.expr.clone()]).unwrap_or(query.expr);
     }
@@ -90,7 +92,7 @@ async fn all_files(
     query: &Query,
     time: Duration,
 ) -> Result<(Vec<FileMatch>, Vec<String>), CodedError> {
-    let limit = MAX_FILES.min(root.limits().max_limit);
+    let limit = root.limits().max_limit.min(root.limits().cap(MAX_FILES) as u32);
     let options =
         Some(SearchOptions { limit, timeout_ms: time.as_millis() as u32, ..Default::default() });
     let found = root
@@ -98,19 +100,29 @@ async fn all_files(
         .await;
     let found = found.map_err(|fault| CodedError { span: None, ..fault })?;
     let summary = found.summary.unwrap_or_default();
-    let importing = root.about_imports(query, &summary.version).await.map(|it| it.text);
-    if let Some(reason) = summary.missing.first().map(|it| it.reason.clone()).or(importing) {
-        return Err(refused(
-            format!("the search was partial: {reason}"),
-            "try again later, raise the timeout, or select fewer files",
-        ));
-    } else if summary.more {
+    require_complete(root, root.about_pushes(query, &summary.version).map(|notice| notice.text))?;
+    if summary.more {
         return Err(refused(format!("more than {limit} files match"), NARROW));
     }
     Ok((
         found.files,
         summary.advice.into_iter().filter(|it| it.query.is_empty()).map(|it| it.text).collect(),
     ))
+}
+
+/// Fails if any read had a gap, or if a push is only partly indexed.
+fn require_complete(root: &Root, pending_push: Option<String>) -> Result<(), CodedError> {
+    let coverage = root.coverage();
+    let Some(reason) = coverage.notices().into_iter().next().or(pending_push) else {
+        return Ok(());
+    };
+    let may_retry = coverage.gaps.iter().all(|gap| gap.retryable);
+    let hint = if may_retry {
+        "try again later, raise the timeout, or select fewer files"
+    } else {
+        NARROW
+    };
+    Err(refused(format!("the search was partial: {reason}"), hint))
 }
 
 struct Job<'a> {
@@ -129,7 +141,9 @@ impl Job<'_> {
             .branches
             .iter()
             .find(|it| files.iter().all(|file| file.branches.contains(&it.name)));
-        if shared.is_none() && !branches.is_empty() {
+        if shared.is_none() && !branches.is_empty()
+            || files.iter().any(|file| file.commit != *commit)
+        {
             return Err(refused(
                 format!("the matches in {repo} are on different branches"),
                 "select one branch, as in branch:^NAME$",

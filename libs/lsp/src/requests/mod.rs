@@ -123,9 +123,10 @@ impl Context<'_> {
     }
 
     fn warn_if_partial(&self, summary: &NamesBody) {
-        if let Some(missing) = summary.missing.first().filter(|_| summary.partial) {
-            let text = format!("results may be incomplete: {}: {}", missing.code, missing.reason);
-            self.session.outbox.warn_once(&missing.code, &text);
+        let coverage = summary.coverage.or_missing(&summary.missing);
+        if let Some(gap) = coverage.gaps.first() {
+            let text = format!("results may be incomplete: {}", coverage.notices().join("; "));
+            self.session.outbox.warn_once(&gap.code, &text);
         }
     }
 }

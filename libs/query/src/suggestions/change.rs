@@ -7,7 +7,7 @@ use crate::{Atom, Expr, Limits, Pattern, PatternSyntax, Query};
 const MOST_BYTES: usize = 128;
 
 /// Applies `change` to each condition of the query. Returns `None` if nothing changed.
-pub(super) fn replaced(query: &Query, change: &dyn Fn(&Atom) -> Option<Atom>) -> Option<Query> {
+pub(crate) fn replaced(query: &Query, change: &dyn Fn(&Atom) -> Option<Atom>) -> Option<Query> {
     fn walk(expr: &mut Expr, change: &dyn Fn(&Atom) -> Option<Atom>) -> bool {
         match expr {
             Expr::And(members) | Expr::Or(members) => {

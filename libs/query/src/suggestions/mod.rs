@@ -26,6 +26,8 @@ mod parts;
 mod relaxed;
 mod sentences;
 
+pub(crate) use change::replaced;
+
 pub use corrections::corrections;
 pub use free_text::as_question;
 pub use location::{Location, location};

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::filter::Filter;
 use crate::matcher::other_form;
-use crate::{Atom, Limits, Matcher, MatcherSyntax, Pattern, Query, parse};
+use crate::{Atom, Expr, Limits, Matcher, MatcherSyntax, Pattern, Query, parse};
 use regex::{Captures, Regex};
 use std::sync::LazyLock;
 
@@ -22,6 +22,10 @@ pub(super) fn other_readings(text: &str, query: &Query) -> Vec<Suggestion> {
         Pattern::from_literal(text.to_owned(), pattern.case_sensitive())
     };
     found.extend(expressions::readings(text, query));
+    if let Some(hoisted) = with_filters_on_all_alternatives(query).filter(|_| !text.contains('(')) {
+        found.push(Suggestion::new("A filter applies only to its own side of `or`", ""));
+        found.push(Suggestion::new("With the filters applied to every side", hoisted));
+    }
     found.extend(in_double_quotes(text).map(|query| {
         Suggestion::new(
             "Single quotes are matched literally. Use double quotes to search for a phrase",
@@ -64,6 +68,21 @@ pub(super) fn other_readings(text: &str, query: &Query) -> Vec<Suggestion> {
     let repository = location::repository(text);
     found.extend(repository.map(|query| Suggestion::new("Search in this repository", query)));
     found
+}
+
+/// Converts `repo:shop a or b` to `repo:shop (a or b)`, which is how Sourcegraph reads it.
+fn with_filters_on_all_alternatives(query: &Query) -> Option<Query> {
+    let Expr::Or(sides) = &query.expr else { return None };
+    let is_filter = |member: &Expr| !Query::of(member.clone()).has_text();
+    let (mut shared, mut texts) = (Vec::new(), Vec::new());
+    for side in sides {
+        let (filters, rest): (Vec<_>, Vec<_>) =
+            side.clone().into_conjuncts().into_iter().partition(is_filter);
+        shared.extend(Expr::all(filters));
+        texts.push(Expr::all(rest)?);
+    }
+    let [filters] = <[Expr; 1]>::try_from(shared).ok()?;
+    Some(Query { expr: Expr::all([filters, Expr::any(texts)?])?, ..query.clone() })
 }
 
 /// Returns notes on how the query was interpreted. They do not suggest another query.

@@ -32,7 +32,14 @@ pub fn relaxed(text: &str, query: &Query) -> Vec<Suggestion> {
         without_each(query),
         as_typed(text).into_iter().collect(),
     ];
-    readings.concat()
+    let mut readings = readings.concat();
+    if query.shape.history.is_some() {
+        readings.retain(|reading| {
+            parse(&reading.query, &Limits::default())
+                .is_ok_and(|other| other.shape.history.is_some())
+        });
+    }
+    readings
 }
 
 /// Suggests ignoring case, searching more directories, and treating quoted names as patterns.

@@ -116,6 +116,14 @@ pub(crate) struct Library {
 }
 
 impl Library {
+    /// Checks whether this is a member of a value whose type is unknown, such as the result of a call.
+    /// That value may well have a type of the indexed code, which the library only passed on.
+    pub(crate) fn is_guess(&self) -> bool {
+        self.owner.as_library().is_some_and(|owner| {
+            matches!(&*owner.name, "" | "window" | "globalThis" | "global") || owner.is_guess()
+        })
+    }
+
     pub(crate) fn argument(&self, index: usize) -> Value {
         self.arguments.get(index).cloned().unwrap_or_default()
     }

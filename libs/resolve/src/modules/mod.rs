@@ -9,6 +9,7 @@ mod python;
 mod rust;
 mod script;
 
+use crate::words::is_in;
 use std::rc::Rc;
 
 use crate::{
@@ -65,4 +66,17 @@ impl Session<'_> {
             Dialect::Other => self.other_global(query),
         }
     }
+}
+
+/// Checks whether a library comes with the language. Any other library may be in a repository that
+/// the search for its package did not find.
+pub(crate) fn is_standard(origin: &str, dialect: Dialect) -> bool {
+    origin == crate::eval::STANDARD_LIBRARY
+        || match dialect {
+            Dialect::Go => origin.split('/').next().is_some_and(|host| !host.contains('.')),
+            Dialect::Python => is_in(python::STANDARD, origin),
+            Dialect::Script => origin.starts_with("node:") || is_in(script::NODE_MODULES, origin),
+            Dialect::Java => origin.starts_with("java."),
+            _ => is_in("std core alloc", origin),
+        }
 }

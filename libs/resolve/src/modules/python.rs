@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// Common modules of the standard library, which are not looked up in the index.
-const STANDARD: &str = "__future__ abc argparse array ast asyncio base64 builtins codecs \
+pub(super) const STANDARD: &str = "__future__ abc argparse array ast asyncio base64 builtins codecs \
     collections concurrent contextlib contextvars copy csv ctypes dataclasses datetime decimal email \
     enum errno functools gc glob gzip hashlib heapq hmac html http importlib inspect io itertools \
     json logging math mimetypes multiprocessing operator os pathlib pickle platform queue random re \

@@ -14,7 +14,7 @@ use crate::{
 /// Maximum number of `package.json` files that are read to find one package.
 const MAX_PACKAGES: usize = 4;
 
-const NODE_MODULES: &str =
+pub(super) const NODE_MODULES: &str =
     "assert buffer child_process crypto events fs http https net os path stream url util zlib";
 const GLOBAL_OBJECTS: [&str; 4] = ["global", "globalThis", "self", "window"];
 /// Common global names, which are not looked up in the index.

@@ -39,6 +39,7 @@ fn summary(outcome: &SearchOutcome, shard: ShardId) -> pb::LeafSummary {
         explanation: explain::plan(outcome, shard),
         applied_owners: false,
         applied_scope: false,
+        applied_inversion: false,
         num_unparsable: outcome.unparsed.len() as u64,
         unparsable: outcome.unparsed.iter().take(5).cloned().collect(),
     }

@@ -173,6 +173,7 @@ impl Leaf {
                     reply.summary.answer = of_set;
                     reply.summary.applied_owners = request.owners.is_some();
                     reply.summary.applied_scope = request.scope.is_some();
+                    reply.summary.applied_inversion = request.scope.is_some();
                     if let Some((results, key)) = cache_entry
                         && is_cacheable(&reply.summary, &view.answer(&self.node_id))
                     {

@@ -5,7 +5,7 @@
 //! disconnects, the channel closes, every further lookup returns nothing, and the thread finishes.
 
 use super::session::Session;
-use crate::leaf::Admission;
+use crate::{leaf::Admission, root::RequestLimits};
 use ax_model::CodedError;
 use ax_resolve::{Candidate, FileId, Lookup, ModelCache, Resolver};
 use ax_telemetry::blocking;
@@ -46,7 +46,7 @@ enum Call {
 
 /// The blocking thread's access to the index.
 pub(super) struct ChannelLookup {
-    calls: mpsc::Sender<Call>,
+    calls: mpsc::Sender<Call>, pub(super) limits: RequestLimits,
     deadline: Instant,
 }
 
@@ -88,8 +88,8 @@ impl Session<'_> {
         let permit = resolvers.admission.enter(self.options.deadline).await?;
         let (cache, deadline) = (resolvers.cache.clone(), self.resolver_deadline);
         let (calls, mut pending) = mpsc::channel(1); // the thread waits for each result
-        let thread = blocking(move || {
-            let (_permit, lookup) = (permit, ChannelLookup { calls, deadline });
+        let limits = self.root.limits();let thread = blocking(move || {
+            let (_permit, lookup) = (permit, ChannelLookup { calls, limits, deadline });
             work(&Resolver::new(&lookup, &cache, deadline), &lookup)
         });
         while let Some(call) = pending.recv().await {

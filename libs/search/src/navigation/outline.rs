@@ -3,8 +3,8 @@
 use super::{Navigator, SourceFile};
 use crate::root::NavigateOptions;
 use ax_api::navigate::{OutlineBody, OutlineSymbolBody};
-use ax_model::CodedError;
-use ax_proto::search::PlaceQuestion;
+use ax_model::{Code, CodedError};
+use ax_proto::search::{Missing, PlaceQuestion};
 use ax_syntax::{Budget, OutlineRow, find_language, outline, outline_rows};
 use std::time::Instant;
 
@@ -27,7 +27,19 @@ impl Navigator {
             let _permit = permit;
             outline_body(&file, &budget)
         };
-        Ok(ax_telemetry::blocking(parse).await?)
+        let body = ax_telemetry::blocking(parse).await?;
+        let unparsed = body
+            .unparsed
+            .as_ref()
+            .map(|why| (Code::NotParsed, format!("there is no outline, because {why}")));
+        let cut = body.more.then(|| {
+            (Code::LimitReached, format!("only the first {MAX_SYMBOLS} definitions are listed"))
+        });
+        self.root.record(unparsed.or(cut).map(|(code, reason)| Missing {
+            path: body.path.clone(),
+            ..self.root.gap(&body.repo, code, reason)
+        }));
+        Ok(OutlineBody { coverage: self.root.coverage(), ..body })
     }
 }
 
@@ -47,6 +59,7 @@ fn outline_body(file: &SourceFile, budget: &Budget) -> OutlineBody {
         symbols: rows.iter().take(MAX_SYMBOLS).map(|row| symbol_body(file, row)).collect(),
         more: rows.len() > MAX_SYMBOLS,
         unparsed,
+        ..OutlineBody::default()
     }
 }
 

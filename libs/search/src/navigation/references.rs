@@ -61,6 +61,7 @@ impl Navigator {
             found.file.occurrences.truncate(filter.max_per_file as usize);
             found.certainties.truncate(filter.max_per_file as usize);
         }
+        session.note_limited(limited);
         Ok(References { files, limited, summary: session.finish(summary, more) })
     }
 

@@ -1,19 +1,18 @@
-//! One request's view of the index: its branch, its deadline, the files that it has read, and the
-//! reads that failed.
+//! One request's view of the index: its branch, its deadline, and the files that it has read.
 
 use super::{Cursor, Definition, SourceFile};
 use crate::root::{NavigateAnswer, NavigateOptions, ResolvedOptions, Root};
 use ax_api::navigate::Certainty;
 use ax_engine::{Origin, Symbol};
 use ax_model::{Code, CodedError, DocKey, RepoName};
-use ax_proto::search::{FileRequest, Missing, PathQuestion, Summary, SymbolQuestion};
+use ax_proto::search::{FileRequest, PathQuestion, Summary, SymbolQuestion};
 use ax_resolve::{Candidate, FileId, Position, Target};
 use futures::future::join_all;
 use parking_lot::Mutex;
 use std::{collections::HashMap, sync::Arc, time::Instant};
 
 /// Maximum number of definitions or paths that one lookup returns to the resolver.
-const MAX_LOOKED_UP: u32 = 300;
+const MAX_LOOKED_UP: usize = 300;
 /// Maximum total size of the files that one request reads.
 const MAX_READ_BYTES: usize = 64 << 20;
 
@@ -31,7 +30,6 @@ pub(super) struct Session<'a> {
 struct State {
     files: HashMap<FileId, Option<Arc<SourceFile>>>,
     num_bytes: usize,
-    missing: Vec<Missing>,
 }
 
 impl<'a> Session<'a> {
@@ -79,16 +77,13 @@ impl<'a> Session<'a> {
             request_id: self.options.request_id.clone(),
             ..Default::default()
         };
-        match self.root.find_file(request, &self.options.wait_for, self.options.deadline).await {
-            Ok(file) => {
-                let file = file.filter(|file| file.skipped.is_empty())?;
-                Some(SourceFile::new(&id.repo, &id.path, file))
-            }
-            Err((shard, fault)) => {
-                self.note_missing([missing(shard.0, &fault)]);
-                None
-            }
-        }
+        // The root records a failure as a gap.
+        let file = self
+            .root
+            .find_file(request, &self.options.wait_for, self.options.deadline)
+            .await
+            .ok()??;
+        file.skipped.is_empty().then(|| SourceFile::new(&id.repo, &id.path, file))
     }
 
     /// Finds the definitions of `name` that are nearest to `near`. An empty `repo` means all.
@@ -108,9 +103,10 @@ impl<'a> Session<'a> {
                 (origin.repo, origin.path) = (near.repo, near.path);
             }
         }
+        let subject = format!("definitions of `{name}`");
         let question = SymbolQuestion { name, repo, ..Default::default() };
-        let options = self.first(MAX_LOOKED_UP);
-        let found = self.accept(self.root.symbols(question, &origin, &options)).await;
+        let options = self.first(self.root.limits().cap(MAX_LOOKED_UP) as u32);
+        let found = self.accept(&subject, self.root.symbols(question, &origin, &options)).await;
         found.iter().map(candidate).collect()
     }
 
@@ -124,10 +120,13 @@ impl<'a> Session<'a> {
             repo,
             letters: suffix.clone(),
             is_suffix: true,
-            limit: MAX_LOOKED_UP,
+            limit: self.root.limits().cap(MAX_LOOKED_UP) as u32,
             ..Default::default()
         };
-        let found = self.accept(self.root.paths(question)).await.into_iter();
+        let found = self
+            .accept(&format!("files named `{suffix}`"), self.root.paths(question))
+            .await
+            .into_iter();
         // A node of an older release returns fuzzy matches.
         found.filter(|it| is_match(&it.path)).map(|it| FileId::new(it.repo, it.path)).collect()
     }
@@ -159,7 +158,7 @@ impl<'a> Session<'a> {
 
     /// Checks whether every lookup so far was complete.
     pub(super) fn is_complete(&self) -> bool {
-        self.state.lock().missing.is_empty()
+        self.root.gaps().is_empty()
     }
 
     /// Records that the resolver ran out of time.
@@ -169,13 +168,10 @@ impl<'a> Session<'a> {
     }
 
     /// Adds this request's failures and duration to the summary of its main lookup.
-    pub(super) fn finish(&self, mut summary: Summary, more: bool) -> Summary {
-        self.note_missing(std::mem::take(&mut summary.missing));
-        summary.missing = self.state.lock().missing.clone();
-        summary.missing.sort_by_key(|missing| missing.shard);
+    pub(super) fn finish(&self, summary: Summary, more: bool) -> Summary {
         let elapsed = self.cursor.options.begun.map(|begun| begun.elapsed().as_micros() as u64);
         let elapsed_us = elapsed.unwrap_or(summary.elapsed_us);
-        Summary { partial: !summary.missing.is_empty(), more, elapsed_us, ..summary }
+        self.root.with_all_gaps(Summary { more, elapsed_us, ..summary })
     }
 
     /// Returns the branch to read in `repo`, or an empty string for the default branch.
@@ -184,14 +180,20 @@ impl<'a> Session<'a> {
         if repo == origin.repo { origin.branch.clone() } else { String::new() }
     }
 
-    /// Returns the results of a lookup, and records whatever is missing from them.
+    /// Returns the results of a lookup, and records a gap unless they are all of the `subject`.
     async fn accept<T>(
         &self,
+        subject: &str,
         lookup: impl Future<Output = Result<NavigateAnswer<T>, CodedError>>,
     ) -> Vec<T> {
         match tokio::time::timeout_at(self.resolver_deadline.into(), lookup).await {
             Ok(Ok(answer)) => {
-                self.note_missing(answer.summary.missing);
+                if answer.summary.more {
+                    self.note(&CodedError::new(
+                        Code::LimitReached,
+                        format!("there are too many {subject} to resolve all names"),
+                    ));
+                }
                 return answer.found;
             }
             Ok(Err(fault)) => self.note(&fault),
@@ -200,18 +202,22 @@ impl<'a> Session<'a> {
         Vec::new()
     }
 
-    /// Records a failure that belongs to no shard, under the shard of the cursor's file.
-    fn note(&self, fault: &CodedError) {
-        self.note_missing([missing(self.cursor.file.shard, fault)]);
+    /// Records that a name occurs in too many files, if it does.
+    pub(super) fn note_limited(&self, is_limited: bool) {
+        if is_limited {
+            self.note(&CodedError::new(
+                Code::LimitReached,
+                format!(
+                    "`{}` occurs in too many files to resolve them all",
+                    self.cursor.place.name
+                ),
+            ));
+        }
     }
 
-    fn note_missing(&self, all: impl IntoIterator<Item = Missing>) {
-        let mut state = self.state.lock();
-        for new in all {
-            if !state.missing.iter().any(|it| it.shard == new.shard && it.code == new.code) {
-                state.missing.push(new);
-            }
-        }
+    /// Records a gap that belongs to no shard, under the cursor's repository.
+    pub(super) fn note(&self, fault: &CodedError) {
+        self.root.record_gap(&self.cursor.file.repo, fault.code, &fault.message);
     }
 }
 
@@ -234,8 +240,4 @@ pub(super) fn candidate(symbol: &Symbol) -> Candidate {
         container: symbol.container.clone(),
         position: Position { line: symbol.line, column: symbol.column },
     }
-}
-
-fn missing(shard: u32, fault: &CodedError) -> Missing {
-    Missing { shard, code: fault.code.to_string(), reason: fault.message.clone() }
 }

@@ -27,8 +27,7 @@ pub struct SourceFile {
     pub encoding: String,
     /// The indexed text.
     pub text: Arc<[u8]>,
-    /// The shard that holds the file.
-    pub(super) shard: u32,
+
     line_starts: OnceLock<Vec<usize>>,
     /// The number of characters before every multiple of [`STRIDE`] bytes.
     char_counts: OnceLock<Vec<usize>>,
@@ -41,7 +40,7 @@ impl SourceFile {
             repo: repo.to_owned(),
             path: path.to_owned(),
             text: Arc::from(&file.text[..]),
-            shard: file.answer.map_or(0, |answer| answer.shard),
+
             branches: file.branches,
             language: file.language,
             blob: file.blob,

@@ -5,6 +5,7 @@ use ax_api::navigate::Certainty;
 use ax_engine::{FileReferences, Occurrence};
 use ax_model::CodedError;
 use ax_resolve::{FileId, Lookup, Position, Resolution, Resolver, Verdict};
+use std::collections::HashSet;
 
 /// Maximum number of files whose occurrences one request resolves.
 pub(super) const MAX_RESOLVED_FILES: u32 = 400;
@@ -15,7 +16,7 @@ const MAX_RESOLVED_BYTES: usize = 12 << 20;
 /// reaches them at the same file. A request that runs out of time first is marked as partial.
 pub(super) struct Budget<'a> {
     lookup: &'a ChannelLookup,
-    num_files: u32,
+    num_files: usize,
     num_bytes: usize,
     /// Whether a file was refused.
     pub(super) is_exceeded: bool,
@@ -28,7 +29,7 @@ impl<'a> Budget<'a> {
 
     /// Checks whether another file may be resolved, and charges for it.
     pub(super) fn admits(&mut self, file: &FileId) -> bool {
-        self.is_exceeded = self.num_files >= MAX_RESOLVED_FILES
+        self.is_exceeded = self.num_files >= self.lookup.limits.cap(MAX_RESOLVED_FILES as usize)
             || self.num_bytes >= MAX_RESOLVED_BYTES
             || self.lookup.must_stop();
         if !self.is_exceeded {
@@ -106,6 +107,18 @@ fn keep(
     if let (Some(resolver), Resolution::Resolved(targets)) = (resolver, symbol)
         && let Some(mut listed) = resolver.occurrences(&id, targets)
     {
+        // The resolver skips code that is nested too deeply, or that it does not understand.
+        let lines: HashSet<_> = listed.iter().map(|known| known.position.line).collect();
+        let skipped = indexed.iter().filter(|found| file.by_syntax && !lines.contains(&found.line));
+        listed.extend(skipped.zip(targets.first().into_iter().cycle()).map(|(found, target)| {
+            ax_resolve::Occurrence {
+                position: Position { line: found.line, column: found.column },
+                name: target.name.clone(),
+                verdict: Verdict::Unknown,
+                is_definition: found.is_definition,
+            }
+        }));
+        listed.sort_by_key(|found| (found.position.line, found.position.column));
         listed.retain(|it| certainty(it.verdict) >= Some(minimum));
         return Kept::Listed(listed);
     }
@@ -117,7 +130,7 @@ fn keep(
         Some((it, certainty(verdict).filter(|certainty| *certainty >= minimum)?))
     });
     let judged: Vec<_> = judged.collect();
-    let counts_unfetched = minimum == Certainty::Name && !judged.is_empty();
+    let counts_unfetched = minimum == Certainty::Name;
     Kept::Indexed(judged, if counts_unfetched { unfetched } else { 0 })
 }
 

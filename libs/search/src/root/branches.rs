@@ -3,7 +3,7 @@
 use super::{ResolvedSearch, Root};
 use ax_model::RepositoryInfo;
 use ax_proto::search::{Advice, ListRequest, Repository};
-use ax_query::{Atom, Expr, Matcher, Query};
+use ax_query::{Atom, Expr, Matcher, Query, RevisionTerm};
 
 /// Gathers the information for the notices about a query's `branch:` filters.
 ///
@@ -45,7 +45,7 @@ struct LeftOut {
 
 impl Root {
     /// Returns notices about the query's `branch:` filters: that matching branches are not indexed
-    /// or, if there are no results, that none exist.
+    /// or, if there are no results, that none exist. An unindexed branch with the exact name is a gap.
     pub(super) async fn about_branches(
         &self,
         resolved: &ResolvedSearch,
@@ -65,6 +65,15 @@ impl Root {
         let Ok(found) = self.all_pages(request).await else { return Vec::new() };
         for repo in &found.repositories {
             notices.add_listed(repo);
+        }
+        for filter in branch_filters(&resolved.query) {
+            if let RevisionTerm::Name(name) = filter.revision_term() {
+                let left_out = found.repositories.iter().filter(|repo| {
+                    repo.branches_left_out.contains(&name)
+                        && may_search(&resolved.query.expr, &repo.name)
+                });
+                self.record(left_out.map(|repo| self.not_indexed(&repo.name, &name)));
+            }
         }
         notices.finish(is_empty && found.missing.is_empty())
     }
@@ -104,7 +113,15 @@ impl<'a> BranchNotices<'a> {
     }
 
     fn finish(self, is_empty: bool) -> Vec<Advice> {
-        let texts = self.filters.iter().filter_map(|(_, known)| known.told(is_empty));
+        let texts = self.filters.iter().filter_map(|(filter, known)| {
+            let (text, glob) = (known.told(is_empty)?, filter.source());
+            let is_glob = glob.contains('*') && !glob.contains(['\\', '|', '^', '$', '[']);
+            Some(if is_glob && !known.is_indexed {
+                format!("{text} To search tags, write rev:refs/tags/{glob}")
+            } else {
+                text
+            })
+        });
         texts.map(|text| Advice { text, query: String::new() }).collect()
     }
 }

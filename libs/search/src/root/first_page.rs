@@ -33,7 +33,7 @@ impl Root {
             && !count_only
             && max_lines == 0
             && !search.has_groups()
-            && !search.is_revision()
+            && !search.may_read_git
             && search.plugins.num_ranked() == 0;
         if !is_long || !is_plain {
             return FirstPage::Best(Vec::new());
@@ -46,7 +46,7 @@ impl Root {
         };
         let reservation = self.inner.response_budget.reserve();
         let mut found = Box::pin(self.gather(&page, &reservation)).await.unwrap_or_default();
-        match found.summary.as_ref().filter(|it| !it.partial) {
+        match found.summary.as_ref().filter(|summary| !super::coverage::is_degraded(summary)) {
             None => FirstPage::Best(Vec::new()),
             Some(summary) if !summary.more => FirstPage::Complete(Box::new(found)),
             Some(_) => {
@@ -73,13 +73,16 @@ pub(super) fn remove_sent(
     let removed: Vec<_> =
         files.extract_if(.., |file| sent.iter().any(|it| is_same(it, file))).collect();
     for file in sent.iter().filter(|file| !removed.iter().any(|it| is_same(it, file))) {
-        if !summary.missing.iter().any(|it| it.shard == file.shard) {
+        if !summary.missing.iter().any(|gap| gap.repo.is_empty() && gap.shard == file.shard) {
             let reason =
                 format!("{}:{} changed during the search; search again", file.repo, file.path);
             summary.missing.push(Missing {
                 shard: file.shard,
                 code: Code::ResultChanged.to_string(),
                 reason,
+                repo: file.repo.clone(),
+                path: file.path.clone(),
+                ..Missing::default()
             });
             summary.partial = true;
         }

@@ -4,13 +4,14 @@ use super::Root;
 use async_trait::async_trait;
 use ax_common::dates;
 use ax_model::{Code, CodedError};
-use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
+use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Missing, Repository};
 use ax_query::Revision;
 
 /// Reads from the git repositories. Searches of indexed branches do not depend on it.
 #[async_trait]
 pub trait History: Send + Sync + 'static {
-    /// Handles a history request. Fails with `AX-A015` if that history is not available.
+    /// Handles a history request. Fails with `AX-A015` if there is no such history, and with `AX-A026`
+    /// if it cannot be read at the moment.
     async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError>;
 }
 
@@ -37,7 +38,26 @@ impl Root {
         if !self.may_read(&request.repo) {
             return Err(no_history("the repository is not registered"));
         }
-        self.inner.history.as_ref().ok_or_else(disabled)?.ask(request).await
+        let (repo, revision, path) =
+            (request.repo.clone(), request.commit.clone(), request.path.clone());
+        let scoped = |gap: Missing| Missing {
+            revision: revision.clone(),
+            path: if gap.path.is_empty() { path.clone() } else { gap.path },
+            ..gap
+        };
+        let result = self.inner.history.as_ref().ok_or_else(disabled)?.ask(request).await;
+        match &result {
+            Ok(response) => self.record(response_gaps(response).into_iter().map(|gap| {
+                let fault =
+                    CodedError::new(Code::parse(&gap.code).unwrap_or(Code::NoHistory), gap.reason);
+                scoped(Missing { kind: gap.kind, path: gap.path, ..self.failure(&repo, &fault) })
+            })),
+            Err(fault) if fault.code.is_temporary() => {
+                self.record([scoped(self.failure(&repo, fault))])
+            }
+            Err(_) => {}
+        }
+        result
     }
 
     /// Looks up a branch, a tag, a commit ID or a date. A branch stands for its last indexed commit.
@@ -99,6 +119,13 @@ impl Root {
         }
         Ok(Resolution::Commit(commits.pop().ok_or_else(outdated_ingest)?.id))
     }
+}
+
+/// Lists the gaps that the parts of a response report.
+fn response_gaps(response: &HistoryResponse) -> Vec<Missing> {
+    let unreadable = |reason: &String| Missing { reason: reason.clone(), ..Missing::default() };
+    let of_scan = response.scan.iter().flat_map(|scan| &scan.gaps).map(unreadable);
+    response.gaps.iter().cloned().chain(of_scan).collect()
 }
 
 /// Checks whether a repository is a git repository with at least one indexed commit.

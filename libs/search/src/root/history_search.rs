@@ -1,38 +1,56 @@
 //! Reports the commits that a history search cannot see.
 
-use super::Root;
-use ax_api::history_search::HistoryIndexBody;
-use ax_model::{Code, CodedError, HistoryDepth};
+use super::{Root, pending_imports::is_beyond};
+use ax_api::{coverage::MAX_LISTED_REPOSITORIES, history_search::HistoryIndexBody};
+use ax_model::{HistoryDepth, VersionToken};
 use ax_proto::{
     cluster::HistoryProgress,
-    search::{Advice, CommitMatch, Summary},
+    search::{Advice, CommitMatch, GapKind},
 };
 use ax_query::{Atom, Query};
-
-/// Maximum number of repositories that a response reports as missing.
-const MAX_LISTED: usize = 10;
+use std::cell::Cell;
 
 impl Root {
-    /// Marks a history search as partial if a repository's commits are still being indexed.
-    pub(super) fn add_history_gaps(&self, summary: &mut Summary, query: &Query) {
-        let mut gaps = Vec::new();
-        let is_unfinished = |index: &Index<'_>| index.is_enabled() && !index.progress.is_complete;
-        self.visit_history_indexes(query, is_unfinished, |name, index| {
-            if gaps.len() < MAX_LISTED
-                && let Some(body) =
-                    HistoryIndexBody::new(index.depth.0, Some(index.progress.clone()))
-                && let Some(reason) = body.pending().or_else(|| body.warning())
+    /// Records the commits that version `read` lacks. A repository without a history index is a gap only
+    /// if no selected repository has one, because an administrator chose not to index it.
+    pub(super) fn record_history_gaps(&self, query: &Query, read: &VersionToken) {
+        let is_live = self.live_cluster().is_some();
+        let is_unread = |index: &Index<'_>| {
+            is_live
+                && index
+                    .version
+                    .parse()
+                    .is_ok_and(|emitted| is_beyond(&self.sharding().translate(emitted), read))
+        };
+        let (has_index, mut num_listed, mut without_index) = (Cell::new(false), 0, None);
+        let is_wanted =
+            |index: &Index<'_>| !has_index.get() || index.gap(is_unread(index)).is_some();
+        self.visit_history_indexes(query, is_wanted, |name, index| {
+            let [is_disabled, is_impossible, _] = index.limitations();
+            if is_disabled || is_impossible {
+                without_index.get_or_insert_with(|| name.to_owned());
+                return;
+            }
+            has_index.set(true);
+            if num_listed < MAX_LISTED_REPOSITORIES
+                && let Some((kind, reason)) = index.gap(is_unread(index))
             {
-                gaps.push(self.missing_repository(name, &CodedError::new(Code::NoHistory, reason)));
+                self.record_history_gap(name, kind, &reason);
+                num_listed += 1;
             }
         });
-        summary.missing.extend(gaps);
-        summary.partial |= !summary.missing.is_empty();
+        if let Some(name) = without_index.filter(|_| !has_index.get()) {
+            self.record_history_gap(
+                &name,
+                GapKind::NotIndexed,
+                "history is not indexed, so no commits were searched",
+            );
+        }
     }
 
     /// Explains which of the selected repositories have no history index, or only a limited one.
     pub(super) fn about_history(&self, query: &Query) -> Vec<Advice> {
-        let mut groups: [(String, usize); 4] = Default::default();
+        let mut groups: [(String, usize); 3] = Default::default();
         self.visit_history_indexes(
             query,
             |index| index.limitations().contains(&true),
@@ -45,7 +63,7 @@ impl Root {
                 }
             },
         );
-        let [disabled, failed, limited, incomplete] = groups.map(|(first, count)| match count {
+        let [disabled, failed, limited] = groups.map(|(first, count)| match count {
             0 => None,
             1 => Some(first),
             _ => Some(format!("{first} and {} more", count - 1)),
@@ -59,8 +77,7 @@ impl Root {
             disabled.map(|names| format!("History is not indexed for {names}. To index it, run `ax repos add SOURCE --history all`.")),
             failed.map(|names| format!("History is not available for {names}. `ax repos show` gives the reason.")),
             limited.map(|names| format!("Only recent commits are indexed for {names}.")),
-            incomplete.map(|names| format!("Some oversized or unreadable changes are not indexed for {names}.")),
-            has_branch_pattern.then(|| "With a pattern or several branch filters, commits on the default branch belong only to that branch. Name one branch to search its whole history.".to_owned()),
+            has_branch_pattern.then(|| "With a pattern or a negated branch filter, commits on the default branch belong only to that branch. Name one branch to search its whole history.".to_owned()),
         ];
         notes.into_iter().flatten().map(|text| Advice { text, query: String::new() }).collect()
     }
@@ -83,7 +100,10 @@ impl Root {
             let (name, depth) = (&registration.name, HistoryDepth(registration.history_depth));
             let report = if depth == HistoryDepth::OFF { None } else { reports.get(name) };
             let progress = report.and_then(|report| report.notes.as_ref()?.history.as_ref());
-            let index = Index { depth, progress: progress.unwrap_or(&not_started) };
+            let version = report
+                .and_then(|report| report.emitted.as_ref())
+                .map_or("", |emitted| &emitted.history);
+            let index = Index { depth, version, progress: progress.unwrap_or(&not_started) };
             if is_wanted(&index) && self.may_read(name) && query.expr.may_match_repository(name) {
                 visit(name, &index);
             }
@@ -95,6 +115,8 @@ impl Root {
 struct Index<'a> {
     depth: HistoryDepth,
     progress: &'a HistoryProgress,
+    /// The version at which the import of the history ended; empty if it is not known.
+    version: &'a str,
 }
 
 impl Index<'_> {
@@ -102,15 +124,41 @@ impl Index<'_> {
         self.depth != HistoryDepth::OFF
     }
 
-    /// Returns whether the index is disabled, has failed, has only recent commits, and lacks changes.
-    fn limitations(&self) -> [bool; 4] {
+    /// Returns the main reason why the index lacks commits that it should have.
+    fn gap(&self, is_unread: bool) -> Option<(GapKind, String)> {
+        let HistoryProgress { is_complete, num_incomplete, .. } = *self.progress;
+        if is_complete && !is_unread && num_incomplete == 0 {
+            return None;
+        }
+        let progress =
+            HistoryProgress { is_complete: is_complete && !is_unread, ..self.progress.clone() };
+        let body = HistoryIndexBody::new(self.depth.0, Some(progress))?;
+        body.pending()
+            .map(|reason| (GapKind::Indexing, reason))
+            .or_else(|| Some((GapKind::Unreadable, body.warning()?)))
+    }
+
+    /// Returns whether the index is disabled, has failed, and has only recent commits.
+    fn limitations(&self) -> [bool; 3] {
         [
             !self.is_enabled(),
             self.progress.is_complete && !self.progress.failure.is_empty(),
             self.is_enabled() && self.depth != HistoryDepth::ALL,
-            self.progress.num_incomplete > 0,
         ]
     }
+}
+
+/// Suggests a query for a commit whose ID was typed as text.
+pub(super) fn commit_id_hint(query: &Query) -> Option<Advice> {
+    query.atoms().into_iter().find_map(|(atom, _)| match atom {
+        Atom::Text { pattern, .. } if super::revision::is_commit_id(pattern.source()) => {
+            Some(Advice {
+                text: "Commit IDs are not searched as text. To show that commit:".to_owned(),
+                query: format!("type:commit rev:{} count:1", pattern.source()),
+            })
+        }
+        _ => None,
+    })
 }
 
 /// Keeps up to `left` lines of a commit, and subtracts them. Returns false if any were removed.

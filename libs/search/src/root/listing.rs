@@ -4,6 +4,7 @@
 use super::{
     ResolvedSearch, Root,
     branches::{branch_filters, matches_branch},
+    shard_gap,
 };
 use ax_model::{Code, CodedError, RepoName, Router, ShardId, VersionToken};
 use ax_proto::search::{
@@ -229,8 +230,19 @@ impl Root {
         let home = Router::new(self.sharding().partitions).home_of_repo(repo);
         let request =
             ListRequest { repo: repo.as_str().to_owned(), limit: 1, ..Default::default() };
-        let list = self.list_shard(home, &request).await?;
+        let list = self.list_shard(home, &request).await;
+        let list =
+            list.inspect_err(|fault| self.record([shard_gap(home.0, fault.code, &fault.message)]))?;
         Ok(list.repositories.into_iter().next())
+    }
+
+    /// Returns the record of a repository, or the reason why the index does not have it.
+    pub async fn require_repository(&self, repo: &RepoName) -> Result<Repository, CodedError> {
+        if let Some(found) = self.repository(repo).await? {
+            return Ok(found);
+        }
+        self.require_imported(repo.as_str()).await?;
+        Err(unknown_repository(repo))
     }
 
     /// Lists up to `limit` skipped files of `repo` whose paths sort after `after`.
@@ -248,6 +260,7 @@ impl Root {
             ..Default::default()
         };
         let (lists, missing) = self.list_everywhere(request).await?;
+        self.record_imports(|name| name == repo.as_str()).await;
         Ok(SkippedPage { missing, ..SkippedPage::of(lists, limit as usize) })
     }
 
@@ -296,12 +309,16 @@ impl Root {
             match answer {
                 Ok(mut file) if file.found => {
                     file.answer.iter_mut().for_each(|answer| self.conceal(answer));
+                    self.record(file.answer.iter().filter_map(|answer| answer.stale.clone()));
                     return Ok(Some(file));
                 }
                 Ok(_) => {}
                 Err(fault) => unanswered = Some((shard, fault)),
             }
         }
+        self.record(
+            unanswered.iter().map(|(shard, fault)| shard_gap(shard.0, fault.code, &fault.message)),
+        );
         unanswered.map_or(Ok(None), Err)
     }
 
@@ -311,6 +328,7 @@ impl Root {
         repo: &RepoName,
         path: &str,
     ) -> Result<CodedError, CodedError> {
+        self.require_imported(repo.as_str()).await?;
         Ok(match self.repository(repo).await? {
             None => unknown_repository(repo),
             Some(_) => {
@@ -347,7 +365,7 @@ impl Root {
 
     /// Collects the lists from all shards, and reports which shards are missing. Fails if no shard
     /// responds.
-    async fn list_everywhere(
+    pub(super) async fn list_everywhere(
         &self,
         request: ListRequest,
     ) -> Result<(Vec<ListResponse>, Vec<Missing>), CodedError> {
@@ -364,12 +382,12 @@ impl Root {
                     lists.push(list);
                 }
                 Err(fault) => {
-                    let (code, reason) = (fault.code.to_string(), fault.message.clone());
-                    missing.push(Missing { shard: shard.0, code, reason });
+                    missing.push(shard_gap(shard.0, fault.code, &fault.message));
                     last = Some(fault);
                 }
             }
         }
+        self.record(missing.iter().cloned());
         match last {
             Some(fault) if lists.is_empty() => Err(fault),
             _ => Ok((lists, missing)),

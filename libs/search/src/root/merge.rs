@@ -1,9 +1,10 @@
 //! Merges the results of all shards, by relevance or in the requested order. Ties are broken by
 //! repository and path.
 
+use super::shard_gap;
 use ax_engine::unpack_lines;
 use ax_model::{Code, CodedError, Generation, Offset, ShardId, VersionToken};
-use ax_proto::search::{FileMatch, Group, Missing, ShardAnswer, Summary};
+use ax_proto::search::{FileMatch, Group, ShardAnswer, Summary};
 use ax_query::Sort;
 use std::{cmp::Ordering, collections::HashMap};
 
@@ -182,7 +183,7 @@ impl SummaryBuilder {
         sum.explanation.extend(of_shard.explanation);
         if of_shard.timed_out {
             let reason = "the deadline expired before all of the shard's files were searched";
-            self.summary.missing.push(missing(shard, Code::QueryDeadline, reason));
+            self.summary.missing.push(shard_gap(shard.0, Code::QueryDeadline, reason));
         }
         if of_shard.num_unparsable > 0 {
             let (files, names) = (
@@ -191,7 +192,7 @@ impl SummaryBuilder {
             );
             let reason =
                 format!("skipped {files} too large or too deeply nested to parse: {names}");
-            self.summary.missing.push(missing(shard, Code::NotParsed, &reason));
+            self.summary.missing.push(shard_gap(shard.0, Code::NotParsed, &reason));
         }
         if let Some(answer) = of_shard.answer {
             self.note(answer);
@@ -208,7 +209,7 @@ impl SummaryBuilder {
         let analysed = std::mem::take(&mut answer.analysed);
         if self.analysers.is_some_and(|stamp| analysed.iter().any(|it| *it != stamp)) {
             let reason = "the installed analysers have not processed all of the shard's files yet";
-            self.summary.missing.push(missing(ShardId(answer.shard), Code::AnalysisLag, reason));
+            self.summary.missing.push(shard_gap(answer.shard, Code::AnalysisLag, reason));
         }
         self.version.raise(ShardId(answer.shard), Offset(answer.position));
         self.summary.missing.extend(answer.stale.clone());
@@ -217,19 +218,15 @@ impl SummaryBuilder {
             let files = ax_common::plural(num_unparsed, "file");
             let bytes = ax_common::plural(unparsed_bytes, "byte");
             let reason = format!("symbols have not been extracted yet from {files} ({bytes})");
-            self.summary.missing.push(missing(ShardId(shard), Code::SymbolsLag, &reason));
+            self.summary.missing.push(shard_gap(shard, Code::SymbolsLag, &reason));
         }
         self.summary.shards.push(answer);
     }
 
     fn miss(&mut self, shard: ShardId, fault: CodedError) {
-        self.summary.missing.push(missing(shard, fault.code, &fault.message));
+        self.summary.missing.push(shard_gap(shard.0, fault.code, &fault.message));
         self.faults.push(fault);
     }
-}
-
-fn missing(shard: ShardId, code: Code, reason: &str) -> Missing {
-    Missing { shard: shard.0, code: code.as_str().to_owned(), reason: reason.to_owned() }
 }
 
 #[cfg(test)]

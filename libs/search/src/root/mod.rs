@@ -2,6 +2,7 @@
 
 mod audit;
 pub(crate) mod branches;
+mod coverage;
 mod first_page;
 mod goto_location;
 mod hedged_call;
@@ -12,9 +13,12 @@ mod limits;
 mod listing;
 mod merge;
 mod monitor_preview;
+mod monitor_warnings;
 mod navigate;
+mod outcome;
 mod owners;
 mod paging;
+mod pending_imports;
 mod permission_check;
 mod plugins;
 mod question;
@@ -32,6 +36,8 @@ mod unordered;
 mod visibility;
 
 pub use audit::shard_coverage;
+pub use coverage::has_shard_gap;
+pub(crate) use coverage::shard_gap;
 pub use goto_location::is_same_file;
 pub use history::{History, Resolution, outdated_ingest};
 pub use limits::RequestLimits;
@@ -58,7 +64,9 @@ use crate::{
 use ax_cluster::{GenerationWatch, Generations};
 use ax_model::{Code, CodedError, ShardId, Sharding};
 use ax_plugins::Plugins;
-use ax_proto::search::{LeafRequest, SearchOptions, SearchRequest, SearchResponse, Summary};
+use ax_proto::search::{
+    LeafRequest, Missing, SearchOptions, SearchRequest, SearchResponse, Summary,
+};
 use futures::{FutureExt, Stream, StreamExt, future::BoxFuture};
 use limits::ClusterLimits;
 use merge::{ShardResult, SummaryBuilder, best_files, encoded_size};
@@ -97,11 +105,13 @@ pub struct RootParts {
     pub models: Arc<ax_llm::Models>,
 }
 
-/// Searches all shards, each on a node that has it open. Cheap to clone.
+/// The handle through which one request searches the index and reads from git. It has the caller's
+/// permissions, and collects the gaps of all reads. Clones are cheap, and share those gaps.
 #[derive(Clone)]
 pub struct Root {
     inner: Arc<Inner>,
     visibility: Visibility,
+    gaps: Arc<Mutex<Vec<Missing>>>,
 }
 
 struct Inner {
@@ -115,7 +125,7 @@ struct Inner {
     response_budget: Arc<ResponseBudget>,
     query_log: QueryLog,
     cluster: Option<Arc<ClusterView>>,
-    imports: Mutex<imports::PendingImports>,
+    imports: Mutex<pending_imports::PendingImports>,
     resolvers: Resolvers,
     plugins: Option<Plugins>,
     history: Option<Arc<dyn History>>,
@@ -142,13 +152,13 @@ impl Root {
             response_budget: ResponseBudget::new(limits.held_answer_bytes, MIN_IDLE),
             query_log,
             cluster,
-            imports: Mutex::new(imports::PendingImports::new(sharding)),
+            imports: Mutex::new(pending_imports::PendingImports::new(sharding)),
             resolvers: Resolvers::new(limits.max_queued),
             plugins,
             history,
             models,
         };
-        Self { inner: Arc::new(inner), visibility: Visibility::nothing() }
+        Self { inner: Arc::new(inner), visibility: Visibility::nothing(), gaps: Arc::default() }
     }
 
     /// Returns the request limits.
@@ -230,7 +240,7 @@ impl Root {
             permission_check::check_groups(&self.visibility.readable, &summary)?;
         }
         self.add_stale_sources(&mut summary, Some(&resolved.query));
-        self.add_history_gaps(&mut summary, &resolved.query);
+        let mut summary = self.with_repository_gaps(summary, &resolved.query);
         resolved.restore_set_names(&mut summary);
         let elapsed = resolved.started.elapsed().as_micros();
         summary.elapsed_us = u64::try_from(elapsed).unwrap_or(u64::MAX);
@@ -264,7 +274,13 @@ impl Root {
             let (others, place) = (parsed.others.clone(), parsed.place.clone());
             let is_reranked = self.reranks(&resolved);
             let resolved = ResolvedSearch { typed, others, place, is_reranked, ..resolved };
-            Ok(ResolvedSearch { plugins: self.plugins_for_search(&resolved), ..resolved })
+            let may_read_git = self.may_name_revision(&resolved);
+            self.check_imports(resolved.deadline).await;
+            Ok(ResolvedSearch {
+                may_read_git,
+                plugins: self.plugins_for_search(&resolved),
+                ..resolved
+            })
         };
         let resolved = resolving.await.inspect_err(|fault: &CodedError| {
             let Some((query, options, request_id)) = asked else { return };
@@ -275,30 +291,6 @@ impl Root {
         let admitted = self.inner.admission.enter(resolved.deadline).await;
         let permit = admitted.inspect_err(|fault| self.log(&resolved, Err(fault)))?;
         Ok((resolved, permit))
-    }
-
-    /// Records the outcome of a search in the metrics and logs.
-    fn note(&self, resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &CodedError>) {
-        if let Ok(Some(summary)) = answer {
-            audit::audit(summary, self.sharding(), &resolved.wait_for);
-        }
-        note_answer(resolved, answer);
-        self.log(resolved, answer);
-    }
-
-    fn log(&self, resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &CodedError>) {
-        if !self.query_log().is_on() {
-            return;
-        }
-        let took = resolved.started.elapsed();
-        let query = LoggedQuery {
-            request_id: resolved.request_id.clone(),
-            ..LoggedQuery::asked(resolved.written_text(), &resolved.options, took)
-        };
-        self.query_log().note(match answer {
-            Ok(summary) => query.answered(summary.unwrap_or(&Summary::default())),
-            Err(fault) => LoggedQuery { code: fault.code.to_string(), ..query },
-        });
     }
 
     async fn gather(
@@ -313,7 +305,7 @@ impl Root {
         let SearchResponse { files, summary } = response;
         let mut summary = summary.unwrap_or_default();
         let of_rankers = std::mem::take(&mut summary.advice);
-        let mut summary = self.advised(summary, resolved).await;
+        let mut summary = self.detached().advised(summary, resolved).await;
         summary.advice.extend(self.about_structure(&resolved.query, &files).await);
         summary.advice.extend(of_rankers);
         summary.advice.splice(..0, goto_location::about_owner(&files, resolved));
@@ -401,8 +393,11 @@ impl Root {
         if result.is_ok() {
             self.inner.times.lock().note(asked.elapsed());
         }
-        let result =
-            if resolved.scope.is_some() { revision::require_scope(result) } else { result };
+        let result = if resolved.scope.is_some() {
+            revision::require_scope(result, resolved)
+        } else {
+            result
+        };
         if rules.is_some() { owners::require_applied(result) } else { result }
     }
 
@@ -454,31 +449,6 @@ fn check_request_fault(result: ShardResult) -> Result<Result<ShardReply, CodedEr
 /// opt-in query log. The request id links the two.
 fn search_span(resolved: &ResolvedSearch) -> tracing::Span {
     tracing::info_span!("search", request_id = resolved.request_id)
-}
-
-fn note_answer(resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &CodedError>) {
-    metrics::counter!("ax_query_searches_total").increment(1);
-    metrics::histogram!("ax_query_search_seconds").record(resolved.started.elapsed());
-    let request_id = &resolved.request_id;
-    match answer {
-        Ok(summary) => {
-            let partial = summary.is_some_and(|summary| summary.partial);
-            if partial {
-                metrics::counter!("ax_query_partial_total").increment(1);
-            }
-            let num_files = summary.map_or(0, |summary| summary.num_files);
-            let (elapsed, request_id) = (resolved.started.elapsed(), request_id.clone());
-            // Logging takes about a tenth as long as a search for a rare identifier, so do it off
-            // the response path.
-            let line =
-                async move { tracing::info!(request_id, num_files, partial, ?elapsed, "searched") };
-            tokio::spawn(line.in_current_span());
-        }
-        Err(fault) => {
-            metrics::counter!("ax_query_errors_total", "code" => fault.code.as_str()).increment(1);
-            tracing::info!(request_id, code = %fault.code, "search failed");
-        }
-    }
 }
 
 #[cfg(test)]

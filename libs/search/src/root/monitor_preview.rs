@@ -68,23 +68,44 @@ impl Root {
         Ok((text, query))
     }
 
+    /// Like [`monitor_query`](Self::monitor_query), but `branch:main` does not also select `fix-domain`.
+    pub async fn new_monitor_query(&self, typed: &str) -> Result<(String, Arc<Query>), CodedError> {
+        let (text, query) = self.monitor_query(typed).await?;
+        let written = query_parsing::parse(&text, self.deadline()).await?;
+        match self.with_exact_branches(&written).await? {
+            Some(exact) => self.monitor_query(&exact.to_string()).await,
+            None => Ok((text, query)),
+        }
+    }
+
     /// Lists the recent commits that a monitor would have matched.
     pub async fn preview_monitor(&self, typed: &str) -> Result<MonitorPreview, CodedError> {
-        let (text, query) = self.monitor_query(typed).await?;
+        let (text, query) = self.new_monitor_query(typed).await?;
         if !self.has_history() {
             return Err(disabled());
         }
-        let all = self.candidate_repositories(&query.to_string()).await?;
-        let (mut repos, mut missing) = (all.repositories, all.missing);
-        repos.retain(|repo| has_commits(repo) && query.expr.may_match_repository(&repo.name));
+        self.record_imports(|name| query.expr.may_match_repository(name)).await;
+        let mut repos = self.searched_repositories(&query).await?;
+        repos.retain(has_commits);
         repos.sort_by_key(|repo| Reverse(repo.committed_at_ms));
-        repos.truncate(PREVIEW_REPOSITORIES);
+        let max = self.limits().cap(PREVIEW_REPOSITORIES); if let Some(next) = repos.get(max) {
+            let reason = format!(
+                "only the {max} most recently changed of {} repositories were checked",
+                repos.len()
+            );
+            self.record_gap(&next.name, ax_model::Code::LimitReached, reason);
+        }
+        repos.truncate(max);
         let query = &query;
         let scans = stream::iter(repos).map(|repo| async move {
             let request = HistoryRequest { limit: PREVIEW_COMMITS, ..Default::default() };
             (repo.name.clone(), self.ask_for_matches(repo, query, request).await)
         });
-        let mut preview = MonitorPreview { query: text, ..Default::default() };
+        let mut preview = MonitorPreview {
+            warnings: self.monitor_warnings(typed).await,
+            query: text,
+            ..Default::default()
+        };
         for (name, scan) in scans.buffered(AT_ONCE).collect::<Vec<_>>().await {
             match scan {
                 Ok(scan) => {
@@ -92,13 +113,20 @@ impl Root {
                     preview.num_commits += scan.num_candidates;
                     preview.commits.extend(scan.files.into_iter().map(file_body));
                 }
-                Err(fault) => missing.push(self.missing_repository(&name, &fault)),
+                Err(fault) => self.record([self.failure(&name, &fault)]),
             }
+        }
+        if preview.num_repositories == 0 {
+            self.require_available()?;
         }
         preview.num_matches = preview.commits.len() as u64;
         preview.commits.sort_by_key(|commit| Reverse(commit.committed_at_ms));
         preview.commits.truncate(MAX_LISTED);
-        Ok(MonitorPreview { missing: missing.into_iter().map(Into::into).collect(), ..preview })
+        Ok(MonitorPreview {
+            coverage: self.coverage(),
+            missing: self.gaps().into_iter().map(Into::into).collect(),
+            ..preview
+        })
     }
 
     /// Reads the matching lines of an event, with today's permissions, filters and purges. Returns

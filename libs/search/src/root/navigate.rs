@@ -130,6 +130,7 @@ impl Root {
                 Err(fault) => unanswered = Some(fault),
             }
         }
+        self.require_imported(repo.as_str()).await?;
         match unanswered {
             Some(fault) => Err(fault),
             None if self.repository(&repo).await?.is_none() => Err(unknown_repository(&repo)),
@@ -147,7 +148,12 @@ impl Root {
         origin: &Origin,
         options: &NavigateOptions,
     ) -> Result<NavigateAnswer<Symbol>, CodedError> {
-        self.find_symbols(question, origin, self.resolve_options(options)?).await
+        let mut resolved = self.resolve_options(options)?;
+        if !question.query.is_empty() {
+            resolved.query =
+                Some(crate::query_parsing::parse(&question.query, resolved.deadline).await?);
+        }
+        self.find_symbols(question, origin, resolved).await
     }
 
     async fn find_symbols(
@@ -189,9 +195,10 @@ impl Root {
         }
         let resolved = ResolvedOptions { query: Some(query.clone()), ..resolved };
         let mut answer = self.find_symbols(question, &Origin::default(), resolved).await?;
-        if answer.found.is_empty() && options.offset == 0 && !answer.summary.partial {
-            answer.summary.advice.splice(..0, self.advise_names(&text).await);
-            let imports = self.about_imports(&query, &answer.summary.version).await;
+        if answer.found.is_empty() && options.offset == 0 && !super::has_shard_gap(&answer.summary)
+        {
+            answer.summary.advice.splice(..0, self.detached().advise_names(&text).await);
+            let imports = self.about_pushes(&query, &answer.summary.version);
             answer.summary.advice.splice(..0, imports);
         }
         Ok(answer)
@@ -280,6 +287,7 @@ impl Root {
         let _permit = self.inner.admission.enter(resolved.deadline).await?;
         let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
             .with_symbol_lookup(!matches!(question, Question::Paths(_)));
+        self.check_imports(resolved.deadline).await;
         let mut found = Vec::new();
         let owners = match (&question, &resolved.query) {
             (Question::Symbols(symbols), Some(query)) if !query.owners().is_empty() => {
@@ -302,6 +310,23 @@ impl Root {
         }
         let mut summary = builder.finish(usize::MAX)?;
         self.add_stale_sources(&mut summary, resolved.query.as_deref());
+        let only = match &question {
+            Question::Symbols(SymbolQuestion { repo, .. })
+            | Question::References(ReferenceQuestion { repo, .. })
+            | Question::Paths(PathQuestion { repo, .. })
+            | Question::Place(PlaceQuestion { repo, .. }) => repo.as_str(),
+            Question::CodeOwners(_) => "",
+        };
+        let is_searched = |name: &str| {
+            (only.is_empty() || only == name)
+                && resolved.query.as_ref().is_none_or(|query| query.expr.may_match_repository(name))
+        };
+        summary
+            .missing
+            .extend(self.import_gaps(&summary.version.parse().unwrap_or_default(), is_searched));
+        if let Some(query) = &resolved.query {
+            summary.missing.extend(self.unindexed_revision_gaps(query).await?);
+        }
         let elapsed = resolved.started.elapsed();
         summary.elapsed_us = u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX);
         metrics::histogram!("ax_query_root_navigate_seconds").record(elapsed);

@@ -65,7 +65,10 @@ impl Root {
             };
             let known: HashSet<_> = files.iter().map(key).collect();
             files.extend(next.files.into_iter().filter(|file| !known.contains(&key(file))));
-            summary = Summary { advice: summary.advice, ..next.summary.unwrap_or_default() };
+            summary = self.with_all_gaps(Summary {
+                advice: summary.advice,
+                ..next.summary.unwrap_or_default()
+            });
         }
         Ok((files, summary))
     }

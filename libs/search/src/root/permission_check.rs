@@ -72,7 +72,7 @@ impl Checked {
         answer.readable.clear();
         // The detailed reason includes stream positions, so replace it with generic text.
         if let Some(stale) = &mut answer.stale {
-            let code = Code::ALL.iter().find(|it| it.as_str() == stale.code);
+            let code = Code::parse(&stale.code);
             stale.reason = code.map_or("", |it| it.meaning()).to_owned();
         }
         Ok(())

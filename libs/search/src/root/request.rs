@@ -54,6 +54,10 @@ pub(super) struct ResolvedSearch {
     pub(super) owners: Option<SharedLookup>,
     /// The branch filter, if it may name a commit, a tag or a date.
     pub(super) revision: Option<Arc<RevisionFilter>>,
+    /// Whether that filter must be looked up even if indexed branches match it.
+    pub(super) may_read_git: bool,
+    /// Whether `scope` needs a leaf that knows `is_inverted`.
+    pub(super) has_inverted_scope: bool,
     /// An encoded `FileScope`, if only the files that a revision shares with the index are searched.
     pub(super) scope: Option<Bytes>,
     /// Positions to wait for.
@@ -96,6 +100,8 @@ impl ResolvedSearch {
             owners: if query.owners().is_empty() { None } else { Some(SharedLookup::default()) },
             revision: query.revision()?.map(Arc::new),
             scope: None,
+            may_read_git: false,
+            has_inverted_scope: false,
             query,
             text: request.query.into(),
             unexpanded: None,
@@ -135,12 +141,7 @@ impl ResolvedSearch {
     pub(super) fn is_unordered(&self) -> bool {
         let is_bounded =
             self.options.max_lines > 0 || self.place.is_some() || self.query.shape.mode.is_some();
-        self.options.all && self.sort == Sort::Relevance && !is_bounded && !self.is_revision()
-    }
-
-    /// Checks whether the query names a revision that cannot be an indexed branch.
-    pub(super) fn is_revision(&self) -> bool {
-        self.revision.as_ref().is_some_and(|filter| filter.is_certain)
+        self.options.all && self.sort == Sort::Relevance && !is_bounded && !self.may_read_git
     }
 
     /// Checks whether the response lists groups instead of files.

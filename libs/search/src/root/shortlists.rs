@@ -120,8 +120,12 @@ fn replace(first: &mut ShardResult, second: ShardResult) {
         Err(fault) => {
             let answer = shortlist.summary.answer.get_or_insert_default();
             let reason = format!("only the shard's best files were returned: {}", fault.message);
-            answer.stale =
-                Some(Missing { shard: answer.shard, code: fault.code.to_string(), reason });
+            answer.stale = Some(Missing {
+                shard: answer.shard,
+                code: fault.code.to_string(),
+                reason,
+                ..Missing::default()
+            });
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::{Root, branches::may_search};
 use ax_common::time;
 use ax_model::Code;
-use ax_proto::search::{Missing, StaleSource, Summary};
+use ax_proto::search::{StaleSource, Summary};
 use ax_query::Query;
 
 /// Maximum number of stale sources in a response.
@@ -12,7 +12,7 @@ const MAX_LISTED: usize = 10;
 impl Root {
     /// Adds the stale sources that the caller may read and that the query can match.
     ///
-    /// The response is marked as partial only if no ingest is running. One broken repository among thousands must not change the
+    /// The response is marked as partial only if no ingest is running. One repository among thousands that fails to update must not change the
     /// exit status of every search, or fire the alert for partial responses.
     pub(super) fn add_stale_sources(&self, summary: &mut Summary, query: Option<&Query>) {
         summary.stale =
@@ -24,11 +24,9 @@ impl Root {
         let reason =
             format!("no ingest process has been running since {}", time::format(down.since_ms));
         let shards = summary.shards.iter().map(|answer| answer.shard);
-        summary.missing.extend(shards.map(|shard| Missing {
-            shard,
-            code: down.code.clone(),
-            reason: reason.clone(),
-        }));
+        summary
+            .missing
+            .extend(shards.map(|shard| super::shard_gap(shard, Code::IngestDown, &reason)));
         summary.missing.sort_by_key(|missing| missing.shard);
         summary.partial = true;
     }

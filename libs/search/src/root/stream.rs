@@ -7,7 +7,6 @@ use super::{
     ResolvedSearch, Root, check_request_fault,
     first_page::{FirstPage, remove_sent},
     merge::encoded_size,
-    revision::Attempt,
     search_span,
 };
 use crate::response_budget::{Reader, Reservation, cut_off};
@@ -171,17 +170,16 @@ impl Root {
             }
         }
         let summary = self.finish(builder, resolved)?;
-        match self.try_revision(resolved, Some(&summary), &queue.reservation).await? {
-            Attempt::Searched(response) => {
-                queue.make_ready(response.files);
-                Ok(response.summary.unwrap_or_default())
-            }
-            Attempt::NoRevision(note) => {
-                let mut summary = self.advised(summary, resolved).await;
-                summary.advice.extend(note);
-                Ok(summary)
-            }
+        let indexed =
+            ax_proto::search::SearchResponse { files: Vec::new(), summary: Some(summary) };
+        let (response, is_revision) =
+            self.revision_if_empty(resolved, indexed, &queue.reservation).await?;
+        let summary = response.summary.unwrap_or_default();
+        if is_revision {
+            queue.make_ready(response.files);
+            return Ok(summary);
         }
+        Ok(self.detached().advised(summary, resolved).await)
     }
 }
 

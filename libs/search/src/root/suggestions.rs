@@ -7,7 +7,7 @@
 
 use super::{ResolvedSearch, Root, merge::SummaryBuilder};
 use crate::query_parsing;
-use ax_proto::search::{Advice, SearchOptions, SearchRequest, Summary};
+use ax_proto::search::{Advice, GapKind, SearchOptions, SearchRequest, Summary};
 use ax_query::{Query, Suggestion, conditions, relaxed};
 use futures::{StreamExt, future::join_all};
 use std::time::{Duration, Instant};
@@ -31,7 +31,9 @@ impl Root {
 
     /// Adds notices and suggestions for the user to the summary.
     pub(super) async fn advised(&self, summary: Summary, resolved: &ResolvedSearch) -> Summary {
-        let is_empty = summary.num_files == 0 && summary.groups.is_empty() && !summary.partial;
+        let is_empty = summary.num_files == 0
+            && summary.groups.is_empty()
+            && !super::coverage::is_degraded(&summary);
         let (notes, mut variants): (Vec<_>, Vec<_>) =
             resolved.others.iter().cloned().partition(|reading| reading.query.is_empty());
         let mut advice: Vec<Advice> = notes.iter().map(offer).collect();
@@ -44,13 +46,16 @@ impl Root {
                 query: String::new(),
             },
         ));
-        if resolved.query.shape.history.is_some() {
+        let is_history = resolved.query.shape.history.is_some();
+        if is_history {
             advice.extend(self.about_history(&resolved.query));
-            return Summary { advice, ..summary };
+            advice.extend(
+                super::history_search::commit_id_hint(&resolved.query).filter(|_| is_empty),
+            );
         }
         if resolved.query.shape.mode.is_some() {
             if is_empty {
-                advice.extend(self.about_imports(&resolved.query, &summary.version).await);
+                advice.extend(self.about_pushes(&resolved.query, &summary.version));
             }
             return Summary { advice, ..summary };
         }
@@ -69,12 +74,12 @@ impl Root {
             self.count_variants(variants, found, deadline, &mut advice).await
         });
         let is_tried = found.await.unwrap_or(false); // on timeout, keep the suggestions so far
-        if is_empty && advice.len() == notes.len() {
+        if is_empty && advice.len() == notes.len() && !summary.partial {
             let query = resolved.written_query();
             advice.extend(self.nothing_helps(query, resolved.deadline, is_tried).await);
         }
         if let Some(query) = ax_query::as_question(&resolved.typed, is_empty)
-            .filter(|_| !resolved.options.count_only)
+            .filter(|_| !resolved.options.count_only && !is_history)
         {
             let deadline = resolved.deadline.min(Instant::now() + self.time_for_variants());
             if !is_empty || self.count(&query, deadline).await.is_none_or(|it| !it.is_nothing()) {
@@ -85,13 +90,13 @@ impl Root {
             }
         }
         if is_empty {
-            let imports = self.about_imports(&resolved.query, &summary.version);
-            advice.splice(
-                ..0,
-                tokio::time::timeout(self.time_for_notes(), imports).await.ok().flatten(),
-            );
+            advice.splice(..0, self.about_pushes(&resolved.query, &summary.version));
         }
-        Summary { advice, ..summary }
+        let mut summary = Summary { advice, ..summary };
+        summary
+            .missing
+            .extend(self.gaps().into_iter().filter(|gap| gap.kind() == GapKind::NotIndexed));
+        summary
     }
 
     /// Returns suggestions for a `sym:` query that matches no definition.
@@ -166,7 +171,9 @@ impl Root {
             };
             is_tried &= counted.is_some_and(|counted| counted.files > 0 || counted.is_exact);
             if let Some(Counted { files, is_exact }) = counted.filter(is_new) {
-                let files = if files == 1 { "1 file".to_owned() } else { format!("{files} files") };
+                let noun =
+                    if ax_query::mentions_history(&variant.query) { "commit" } else { "file" };
+                let files = format!("{files} {noun}{}", if files == 1 { "" } else { "s" });
                 let least = if is_exact { "" } else { "at least " };
                 let why = format!("{}, {least}{files}", variant.why);
                 advice.push(offer(&Suggestion { why, ..variant }));

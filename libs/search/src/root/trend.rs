@@ -4,7 +4,7 @@ use super::{
     Resolution, Root,
     history::{disabled, outdated_ingest},
     request::{to_ms, within},
-    revision::{AT_ONCE, check_filters, selected_repositories},
+    revision::{AT_ONCE, before, check_filters, selected_repositories},
 };
 use crate::query_parsing;
 use ax_api::trend::{PointBody, SeriesBody, TrendBody, TrendOptions};
@@ -13,7 +13,7 @@ use ax_model::{Code, CodedError};
 use ax_proto::search::{
     HistoryPart, HistoryRequest, HistorySearch, Repository, SearchOptions, TrendPoint,
 };
-use ax_query::{Atom, OutputOptions, Query};
+use ax_query::{Atom, OutputOptions, Query, RevisionTerm};
 use futures::{StreamExt as _, future::BoxFuture, stream};
 use std::time::{Duration, Instant};
 
@@ -41,8 +41,10 @@ impl Root {
             if !self.has_history() {
                 return Err(disabled());
             }
+            self.record_imports(|name| search.query.expr.may_match_repository(name)).await;
             let all = self.candidate_repositories(&search.query.to_string()).await?;
-            let repos = selected_repositories(all.repositories, &search.query)?;
+            let missing = self.gaps();
+            let repos = selected_repositories(all.repositories, &search.query, self.max_targets())?;
             let mut counts = Vec::new();
             for repo in &repos {
                 counts.push(self.series(&search, repo));
@@ -55,19 +57,25 @@ impl Root {
                     Err(reason) => skipped.push(reason),
                 }
             }
-            if let Some(reason) = skipped.first().filter(|_| repositories.is_empty()) {
+            if let Some(reason) =
+                skipped.first().filter(|_| repositories.is_empty() && self.gaps().is_empty())
+            {
                 let fault = CodedError::new(Code::QueryBadValue, reason.clone()).in_field("q");
                 return Err(
                     fault.hint("a trend needs the full name of a branch, a tag or a commit")
                 );
             }
             repositories.sort_by(|a, b| a.repo.cmp(&b.repo));
-            let has_gaps = repositories.iter().any(|series| !series.reason.is_empty());
+            if repositories.iter().all(|series| series.points.iter().all(Option::is_none)) {
+                self.require_available()?;
+            }
+            let coverage = self.coverage();
             Ok(TrendBody {
                 dates: search.times_ms.iter().rev().map(|time| dates::format(*time)).collect(),
                 unit: if search.query.has_text() { "lines" } else { "files" }.to_owned(),
-                partial: has_gaps || !all.missing.is_empty(),
-                missing: all.missing.into_iter().map(Into::into).collect(),
+                partial: !coverage.complete,
+                coverage,
+                missing: missing.into_iter().map(Into::into).collect(),
                 repositories,
                 num_skipped: skipped.len() as u64,
             })
@@ -106,19 +114,23 @@ impl Root {
     /// Fails with the reason if the repository lacks the starting revision.
     async fn series(&self, search: &TrendSearch, repo: &Repository) -> Result<SeriesBody, String> {
         let mut known = Vec::new();
-        let outcome = match self.resolve_before(repo, &search.start, search.deadline).await {
-            Ok(Resolution::Commit(commit)) => {
-                self.count_points(search, repo, commit, &mut known).await
-            }
-            Ok(Resolution::Unknown(reason)) => return Err(reason),
-            Err(fault) => Err(fault),
-        };
+        let outcome =
+            match before(search.deadline, self.resolve_revision(repo, &search.start)).await {
+                Ok(Resolution::Commit(commit)) => {
+                    self.count_points(search, repo, commit, &mut known).await
+                }
+                Ok(Resolution::Unknown(reason)) => return Err(reason),
+                Err(fault) => Err(fault),
+            };
         let mut points: Vec<_> = known.into_iter().map(|it| Some(PointBody::from(it))).collect();
         points.resize(search.times_ms.len(), None);
         points.reverse();
         let (code, reason) = match outcome {
             Ok(()) => Default::default(),
-            Err(fault) => (fault.code.as_str().to_owned(), fault.message),
+            Err(fault) => {
+                self.record([self.failure(&repo.name, &fault)]);
+                (fault.code.as_str().to_owned(), fault.message)
+            }
         };
         Ok(SeriesBody { repo: repo.name.clone(), points, code, reason })
     }
@@ -165,7 +177,12 @@ fn split_start(query: &Query) -> Result<(String, Query), CodedError> {
     let start = match filters.collect::<Vec<_>>()[..] {
         [] => return Ok((String::new(), query.clone())),
         [only] if only.is_head() => Some(String::new()),
-        _ => query.revision()?.map(|filter| filter.matcher.source().to_owned()),
+        [only] => query.revision()?.and(match only.revision_term() {
+            RevisionTerm::Name(name) => Some(name),
+            RevisionTerm::Fixed(name) => Some(name.to_owned()),
+            _ => None,
+        }),
+        _ => None,
     };
     start.zip(query.without_branch_filter()).ok_or_else(|| {
         CodedError::new(Code::QueryBadValue, "a trend cannot follow several branches or a pattern")

@@ -54,9 +54,9 @@ impl Visibility {
 }
 
 impl Root {
-    /// Returns a handle to this root that searches on behalf of a caller.
+    /// Returns a handle for one request of a caller. It has no gaps yet.
     pub fn with_visibility(&self, visibility: Visibility) -> Self {
-        Self { inner: self.inner.clone(), visibility }
+        Self { inner: self.inner.clone(), visibility, gaps: Arc::default() }
     }
 
     /// Returns a root without the repositories that must not be sent to a model.
@@ -67,7 +67,9 @@ impl Root {
         let (all, _) = self.repository_names().await?;
         let allowed = all.iter().map(String::as_str).filter(|name| self.models().allows(name));
         let readable = self.visibility.readable.narrowed(allowed);
-        Ok(self.with_visibility(Visibility { readable, ..self.visibility.clone() }))
+        let root = self.with_visibility(Visibility { readable, ..self.visibility.clone() });
+        root.record(self.gaps());
+        Ok(root)
     }
 
     /// Checks whether the caller may read the repository, or even learn that it exists.
@@ -136,9 +138,11 @@ impl Root {
         Some(token)
     }
 
-    /// Prepares a summary for the caller: conceals positions if necessary, and adds the staleness
-    /// notice.
+    /// Prepares a summary for the caller: records its gaps, conceals positions if necessary, and adds
+    /// the staleness notice.
     pub(super) fn shown(&self, mut summary: Summary) -> Summary {
+        summary = self.detached().with_all_gaps(summary);
+        self.record(summary.missing.iter().cloned());
         summary.version = self.encode_token(&summary.version);
         let text = super::describe_stale(&summary.stale);
         summary.advice.extend(text.map(|text| Advice { text, query: String::new() }));

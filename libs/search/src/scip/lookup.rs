@@ -9,7 +9,7 @@ use crate::{
     navigation::{Cursor, SourceFile},
     root::{ResolvedOptions, Root},
 };
-use ax_model::{CodedError, RepoName};
+use ax_model::{Code, CodedError, RepoName};
 use ax_proto::{
     scip::{Document, Part, Symbol, Upload},
     search::FileRequest,
@@ -147,11 +147,15 @@ impl<'a> Lookup<'a> {
         let deadline = halfway_to(options.deadline);
         // The meaning of a name also depends on other files, so the branch's own upload is best.
         if own.len() > 1
-            && let Some(head) = timeout_at(deadline, head_commit(root, cursor)).await.ok()?
+            && let Ok(Some(head)) = timeout_at(deadline, head_commit(root, cursor)).await
         {
             own.sort_by_key(|upload| upload.commit != head);
         }
-        let document = attempt(deadline, index.document(&own, file)).await??;
+        let Some(document) = attempt(deadline, index.document(&own, file)).await else {
+            note_unread(root, cursor);
+            return None;
+        };
+        let document = document?;
         let at_cursor = document.annotate(file).symbols_at(cursor.line, cursor.place.column);
         let ids = at_cursor.iter().flat_map(|it| [&it.id].into_iter().chain(&it.defined_by));
         let symbols: Vec<_> = ids.map(|id| SymbolId::new(id)).collect();
@@ -283,12 +287,22 @@ impl<'a> Lookup<'a> {
     async fn attempt<T>(&self, work: impl Future<Output = Result<T, CodedError>>) -> Option<T> {
         let result = attempt(self.deadline, work).await;
         self.is_limited.fetch_or(result.is_none(), Ordering::Relaxed);
+        if result.is_none() {
+            note_unread(self.root, self.cursor);
+        }
         result
     }
 
     /// Shortens a list, and notes whether that left anything out.
-    pub fn truncate<T>(&self, all: &mut Vec<T>, len: usize) {
+    pub fn truncate<T>(&self, all: &mut Vec<T>, len: usize) { let len = self.root.limits().cap(len);
         self.is_limited.fetch_or(all.len() > len, Ordering::Relaxed);
+        if all.len() > len {
+            self.root.record_gap(
+                &self.cursor.file.repo,
+                Code::LimitReached,
+                "the symbol has too much precise navigation data to read it all",
+            );
+        }
         all.truncate(len);
     }
 }
@@ -301,6 +315,14 @@ pub(super) fn extending<'d>(
 ) -> Vec<&'d Symbol> {
     let symbols = document.get().symbols.iter();
     symbols.filter(|symbol| related(symbol).iter().any(|id| is_wanted(id))).collect()
+}
+
+fn note_unread(root: &Root, cursor: &Cursor) {
+    root.record_gap(
+        &cursor.file.repo,
+        Code::StoreUnavailable,
+        "some precise navigation data could not be read",
+    );
 }
 
 /// Returns the time halfway between now and `deadline`.

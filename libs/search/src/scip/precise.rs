@@ -145,13 +145,14 @@ async fn find_definitions(
         return (found, Some(cursor.file.repo.clone()));
     }
     // The first repository decides, so that a changed library does not lead to one of its forks.
-    for uploads in lookup.other_repositories(symbols, Role::Defines).into_iter().take(MAX_DEFINERS)
-    {
+    let mut definers = lookup.other_repositories(symbols, Role::Defines);
+    for uploads in definers.drain(..definers.len().min(MAX_DEFINERS)).collect::<Vec<_>>() {
         if lookup.is_defined_in(&uploads, symbols).await {
             let home = uploads[0].repo.clone();
             return (lookup.search(vec![uploads], symbols, Role::Defines, read).await, Some(home));
         }
     }
+    lookup.truncate(&mut definers, 0);
     (Vec::new(), None)
 }
 

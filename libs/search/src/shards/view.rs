@@ -164,11 +164,9 @@ impl ShardView {
             analysed: Vec::new(),
             num_unparsed,
             unparsed_bytes,
-            stale: self.stale().map(|(code, reason)| Missing {
-                shard: self.shard.0,
-                code: code.to_string(),
-                reason,
-            }),
+            stale: self
+                .stale()
+                .map(|(code, reason)| crate::root::shard_gap(self.shard.0, code, reason)),
         }
     }
 

@@ -106,7 +106,8 @@ async fn preview(visit: Visit) -> Result<Response, CodedError> {
         div class="box" {
             (preview_form(&found.query))
             p id="summary" { (found.summary()) }
-            @for missing in &found.missing { p { "Not checked: " (Name(&missing.reason)) } }
+            (crate::suggestions::gaps(&found.coverage))
+        (warnings(&found.warnings))
         }
     };
     let list = ax_telemetry::blocking(move || commits(&found.commits, 0)).await?;
@@ -126,6 +127,7 @@ async fn show(visit: Visit) -> Result<Response, CodedError> {
     let body = html! {
         (heading(&monitor.name, &actions))
         (notice(params, "save", "The monitor was saved."))
+        (warnings(&monitor.warnings))
         @if !monitor.problem.is_empty() {
             div class="box bad" role="alert" { p { (Name(&monitor.problem)) } }
         }
@@ -246,4 +248,8 @@ async fn save(call: CallerContext, values: Params, replace: bool) -> Result<Resp
 async fn remove(call: CallerContext, values: Params) -> Result<Response, CodedError> {
     let (_, audited) = call.write_api(REMOVE_MONITOR, [values.required("id")?], ()).await?;
     Ok(form::redirect(audited, PATH, &[("done", "remove")]))
+}
+
+fn warnings(texts: &[String]) -> Markup {
+    html! { @for text in texts { div class="box warn" role="status" { p { (Name(text)) } } } }
 }

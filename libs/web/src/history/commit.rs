@@ -24,7 +24,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, CodedError> {
             (summary(repo, &found))
             (diff::render(&visit, "/commit", &[("rev", &found.commit.id)], &found))
         };
-        visit.page(&title, "", &body)
+        visit.page(&title, "", &visit.with_gaps(&body))
     };
     Ok(blocking(write).await?)
 }

@@ -34,7 +34,7 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, CodedError> {
                 None => p class="dim" { "Enter branches, tags, commit IDs or dates. Add ~3 to go back three commits." },
             }
         };
-        visit.page("Compare revisions", "", &body)
+        visit.page("Compare revisions", "", &visit.with_gaps(&body))
     };
     Ok(blocking(write).await?)
 }

@@ -32,5 +32,9 @@ pub(crate) async fn show(visit: Visit) -> Result<Response, CodedError> {
             p class="more" { a href=(link) { "Show older commits" } }
         }
     };
-    Ok(visit.page(&format!("History of {}", if path.is_empty() { repo } else { path }), "", &body))
+    Ok(visit.page(
+        &format!("History of {}", if path.is_empty() { repo } else { path }),
+        "",
+        &visit.with_gaps(&body),
+    ))
 }

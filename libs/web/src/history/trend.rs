@@ -160,19 +160,12 @@ fn search_link(query: &Query, series: &SeriesBody, index: usize) -> Option<Strin
 
 /// Renders a warning if some points are unknown.
 fn gaps(params: &Params, trend: &TrendBody) -> Markup {
-    let failed: Vec<_> = trend.repositories.iter().filter(|it| !it.reason.is_empty()).collect();
-    let is_late = failed.iter().any(|series| series.code == Code::QueryDeadline.as_str());
+    let is_late = trend.coverage.gaps.iter().any(|gap| gap.code == Code::QueryDeadline.as_str());
     html! {
         @if trend.partial {
             div class="box warn" role="status" {
                 p { b { "The trend is incomplete." } }
-                @for series in failed.iter().take(MAX_REASONS) {
-                    p { (Name(&series.repo)) ": " (Name(&series.reason)) "." }
-                }
-                @if failed.len() > MAX_REASONS { p { "…" } }
-                @if let Some(missing) = trend.missing.first() {
-                    p { "Some repositories may be missing: " (Name(&missing.reason)) "." }
-                }
+                @for notice in trend.coverage.notices() { p { (Name(&notice)) "." } }
                 @if is_late {
                     p { a href=(link("/trend", params, ("timeout", "45s"))) { "Continue counting" } }
                 }

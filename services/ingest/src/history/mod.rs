@@ -9,6 +9,7 @@ mod ancestry;
 mod commit_reader;
 mod describe;
 mod diff;
+mod gaps;
 mod matches;
 mod reachable;
 mod revision;
@@ -53,7 +54,8 @@ const OBJECT_CACHE_BYTES: usize = 16 << 20;
 ///
 /// # Errors
 ///
-/// Returns AX-A015 if the repository or an object is not on this machine, is not on any branch or
+/// Returns AX-A026 if the repository is not on this machine yet.
+/// Returns AX-A015 if an object is missing, is not on any branch or
 /// tag, exceeds a limit, was purged, or is excluded by a filter.
 pub fn read(
     data_dir: &Path,
@@ -61,8 +63,7 @@ pub fn read(
     request: &HistoryRequest,
     filter: &Filter,
 ) -> Result<HistoryResponse, CodedError> {
-    let repo = open(data_dir, &request.repo, &registration.source)
-        .ok_or_else(|| lacks("no git repository is available on this node"))?;
+    let repo = gaps::open_current(data_dir, registration)?;
     let deadline = Instant::now() + time_limit(request);
     let (repo, graph) = (&repo, Graph::new(&repo, deadline));
     let texts = Texts::new(repo, registration, filter);
@@ -73,11 +74,13 @@ pub fn read(
         HistoryPart::Blame => reader.blame()?,
         HistoryPart::Diff => reader.diff()?,
         HistoryPart::Resolve => reader.resolve()?,
+        HistoryPart::Tags => return reader.tags(),
         HistoryPart::Scan => return reader.scan(),
         HistoryPart::Trend => return reader.trend(),
         HistoryPart::Matches => return reader.matches(filter),
     };
     reader.describe(&mut response)?;
+    response.gaps.extend(reader.shallow_gap(&response));
     Ok(response)
 }
 

@@ -1,10 +1,10 @@
 //! Resolves tags, abbreviated commit IDs, git's suffixes `~N` and `^N`, and dates.
 
-use super::{Reader, lacks, reachable};
+use super::{Reader, gaps, lacks, reachable};
 use ax_history::Timeline;
 use ax_ingest_git::source::tags;
 use ax_model::CodedError;
-use ax_proto::search::{Commit, HistoryResponse};
+use ax_proto::search::{Branch, Commit, HistoryResponse};
 use gix::{ObjectId, hash::Prefix, objs::Kind};
 use std::collections::HashSet;
 
@@ -29,8 +29,37 @@ impl Reader<'_> {
                 let commit = Commit { id: id.to_string(), ..Default::default() };
                 HistoryResponse { commits: vec![commit], ..Default::default() }
             }
-            Err(unknown) => HistoryResponse { unknown, ..Default::default() },
+            Err(unknown) => {
+                self.require_indexed_commits()?;
+                HistoryResponse { unknown, ..Default::default() }
+            }
         })
+    }
+
+    /// Lists the tags that match a glob. A tag of a tree or a blob has no commit, and is left out.
+    pub(super) fn tags(&self) -> Result<HistoryResponse, CodedError> {
+        self.require_indexed_commits()?;
+        let names = tags::matching(self.repo, &self.request.commit)
+            .map_err(|error| lacks(&error.to_string()))?;
+        let with_commit = |name: String| {
+            let commit = reachable::ref_commit(self.repo, &format!("{}{name}", tags::PREFIX))?;
+            Some(Branch { name, commit: commit.to_string() })
+        };
+        let tags =
+            names.into_iter().filter_map(with_commit).take(self.request.limit as usize).collect();
+        let gaps = Vec::from_iter(
+            self.repo.shallow_commits().ok().flatten().map(|_| gaps::shallow_clone()),
+        );
+        Ok(HistoryResponse { tags, gaps, ..Default::default() })
+    }
+
+    /// A mirror that is older than the index cannot tell that a revision does not exist.
+    fn require_indexed_commits(&self) -> Result<(), CodedError> {
+        let mut heads = self.request.heads.iter().filter_map(|head| self.object_id(head));
+        if heads.all(|id| self.repo.has_object(id)) {
+            return Ok(());
+        }
+        Err(gaps::unavailable("the git repository and the index are at different commits"))
     }
 
     /// As in git, a full ID takes precedence over a tag, and a tag over an abbreviated ID.

@@ -65,7 +65,7 @@ impl Reader<'_> {
                 repo: self.request.repo.clone(),
                 branch: base.branch.name.clone(),
                 changed_paths: differences.paths(),
-                excluded_commits: Vec::new(),
+                ..Default::default()
             });
         }
         let next = (done < differences.files.len())

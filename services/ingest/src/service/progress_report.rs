@@ -17,14 +17,14 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Publishes progress in this process and in the coordination store.
 pub(super) async fn show(deps: &Deps, shared: &Shared, progress: &Progress) {
-    let now = with_failing_since(deps, shared, progress.publish());
+    let now = with_earlier_steps(deps, shared, progress.publish());
     remember(shared, now.clone());
     write(deps, now).await;
 }
 
 /// Publishes progress at the end of a step. Most steps find no changes and need no write.
 pub(super) async fn show_end(deps: &Deps, shared: &Shared, progress: &Progress) {
-    let now = with_failing_since(deps, shared, progress.publish());
+    let now = with_earlier_steps(deps, shared, progress.publish());
     let before = remember(shared, now.clone());
     // The cached row may predate what this process wrote during the step.
     if before.is_some_and(|before| !is_same(&before, &now)) || !is_shown(deps, &now) {
@@ -39,16 +39,29 @@ pub(super) fn not_shown(deps: &Deps, shared: &Shared) -> Vec<String> {
     missing.map(|(name, _)| name.clone()).collect()
 }
 
-/// Carries the start time of a run of failures over to later attempts and other processes.
-fn with_failing_since(deps: &Deps, shared: &Shared, now: IngestProgress) -> IngestProgress {
-    if now.phase == Phase::Done.as_str() {
-        return now;
+/// Completes a step's report with the findings of earlier steps, also those of other processes.
+fn with_earlier_steps(deps: &Deps, shared: &Shared, mut now: IngestProgress) -> IngestProgress {
+    let own = shared.progress.borrow().get(&now.name).cloned();
+    let before = own.or_else(|| deps.records.shown(&now.name)).unwrap_or_default();
+    now.tags = now.tags.or(before.tags);
+    if let Some(earlier) = before.emitted {
+        let emitted = now.emitted.get_or_insert_default();
+        for (version, earlier) in [
+            (&mut emitted.first_import, earlier.first_import),
+            (&mut emitted.files, earlier.files),
+            (&mut emitted.history, earlier.history),
+        ] {
+            if version.is_empty() {
+                *version = earlier;
+            }
+        }
     }
-    let own = shared.progress.borrow().get(&now.name).map(|before| before.failing_since_ms);
-    let before = own.or_else(|| Some(deps.records.shown(&now.name)?.failing_since_ms));
-    let first = (now.phase == Phase::Failed.as_str()).then_some(now.started_at_ms);
-    let since = before.filter(|since| *since > 0).or(first);
-    IngestProgress { failing_since_ms: since.unwrap_or_default(), ..now }
+    if now.phase != Phase::Done.as_str() {
+        let first = (now.phase == Phase::Failed.as_str()).then_some(now.started_at_ms);
+        let since = Some(before.failing_since_ms).filter(|since| *since > 0).or(first);
+        now.failing_since_ms = since.unwrap_or_default();
+    }
+    now
 }
 
 fn remember(shared: &Shared, now: IngestProgress) -> Option<IngestProgress> {
@@ -73,5 +86,5 @@ fn is_shown(deps: &Deps, said: &IngestProgress) -> bool {
 fn is_same(one: &IngestProgress, other: &IngestProgress) -> bool {
     (&one.phase, &one.failure, &one.version) == (&other.phase, &other.failure, &other.version)
         && one.registration_number == other.registration_number
-        && one.notes == other.notes
+        && (&one.notes, &one.tags) == (&other.notes, &other.tags)
 }

@@ -313,6 +313,8 @@ impl Emission<'_> {
         // compare-and-set fails if the checkpoint has changed since the intent was saved.
         let revision = self.deps.records.save(self.sign(done), revision).await?;
         progress.lacks(incomplete::describe(&self.snapshot, &unreadable));
+        progress
+            .emitted_files(&token.to_string(), self.known.complete.is_none() || self.known.lost);
         progress.enter(Phase::Done, &token.to_string());
         let report = SyncReport {
             outcome: Outcome::Emitted,

@@ -9,11 +9,7 @@ use ax_ingest_git::{
 use ax_proto::cluster::Registration;
 
 pub(super) fn source_config(config: &IngestConfig, registration: &Registration) -> SourceConfig {
-    SourceConfig {
-        paths: registration.paths.clone().unwrap_or_default(),
-        has_tags: registration.branches.iter().any(|pattern| tags::is_pattern(pattern)),
-        ..config.source_config()
-    }
+    SourceConfig { paths: registration.paths.clone().unwrap_or_default(), ..config.source_config() }
 }
 
 pub(super) fn snapshot_options<'a>(

@@ -152,11 +152,15 @@ impl Worker {
         if let Ok(report) = &mut result
             && self.history.is_due(&self.registration, scope)
         {
+            let is_import = self.history.progress().is_none_or(|before| !before.is_complete);
             let synced =
                 self.history.sync((deps, config, control), &self.registration, scope).await;
             match synced {
                 Ok(saved) => saved.apply(report, self.last_sync.as_mut(), &control.progress),
                 Err(error) => result = Err(error),
+            }
+            if is_import && let Ok(report) = &result {
+                control.progress.emitted_history(report.token.to_string());
             }
             self.notes.history = self.history.progress();
             control.progress.set_notes(self.notes.clone());
@@ -195,6 +199,7 @@ impl Worker {
         (self.scan_duration, self.is_watched, self.has_scanned) = (took, is_watched, true);
         self.notes = SourceNotes { history: self.history.progress(), ..snapshot.notes.clone() };
         control.progress.set_notes(self.notes.clone());
+        control.progress.set_tags(snapshot.tags.clone());
         let report = self.emit_changes(deps, config, control, snapshot).await?;
         let works_closed = fingerprint.works_closed();
         if let Some(last_sync) = &mut self.last_sync {

@@ -14,6 +14,7 @@ mod cluster;
 mod cluster_script;
 mod connections;
 mod containers;
+mod coverage;
 mod damage;
 mod documents;
 mod fencing;

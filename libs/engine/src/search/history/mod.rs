@@ -136,7 +136,8 @@ impl Candidate<'_> {
         let repo = &segment.docs.strings.repos[repo as usize];
         let id = segment.keys.path(self.key).get(HISTORY_PREFIX.len()..).unwrap_or_default();
         scope.branches.iter().find(|it| it.repo == *repo).is_some_and(|found| {
-            found.excluded_commits.binary_search_by(|it| it.as_bytes().cmp(id)).is_err()
+            found.excluded_commits.binary_search_by(|it| it.as_bytes().cmp(id)).is_ok()
+                == found.is_inverted
         })
     }
 

@@ -168,6 +168,7 @@ impl DirectorySource {
         let scanned = scanner.scan(&root, &Rules::above(&self.selection, &root))?;
         let branch = BranchAt { name: String::new(), commit: String::new(), tree: scanned.tree };
         Ok(Snapshot {
+            tags: Default::default(),
             target: RepositoryState {
                 branches: vec![branch],
                 spread: options.spread,

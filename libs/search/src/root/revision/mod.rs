@@ -4,136 +4,208 @@
 //! 2. Ingest compares the commit with an indexed branch, and scans the files that differ.
 //! 3. The shards search that branch, without the differing files.
 //!
+//! Steps 2 and 3 are repeated if a repository has several commits to search. Indexed branches that match
+//! the filter are searched as well.
+//!
 //! In a history search, ingest instead lists the indexed commits that the revision does not contain.
 //!
 //! Scanned files have no score, so the results are sorted by path unless the query has `sort:`.
 
+mod commits;
+mod names;
 mod scan;
 mod targets;
 
-pub(super) use targets::{AT_ONCE, check_filters, selected_repositories};
+pub(super) use names::{has_matching_branch, is_commit_id};
+pub(super) use targets::{AT_ONCE, before, check_filters, selected_repositories};
 
 use super::{ResolvedSearch, Root, merge::best_files, merge::encoded_size};
 use crate::{leaf::convert::unpack, response_budget::Reservation};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{Advice, FileMatch, Group, SearchOptions, SearchResponse, Summary};
-use ax_query::{Query, RevisionFilter, Select, Sort};
+use ax_query::{Atom, Expr, Query, Select, Sort};
 use futures::future::BoxFuture;
 use prost::Message;
 use scan::Scanned;
-use std::{collections::BTreeMap, sync::Arc};
-use targets::Targets;
+use std::{collections::BTreeMap, sync::Arc, time::Instant};
+use targets::{Target, Targets};
 
-/// The outcome of trying a query's branch filter as a revision.
-pub(super) enum Attempt {
-    /// The results at the revision.
-    Searched(Box<SearchResponse>),
-    /// The filter does not name a revision. The note says why that could not be checked.
-    NoRevision(Option<Advice>),
-}
+/// A response, and whether it is for revisions instead of indexed branches.
+type Searched = Result<(SearchResponse, bool), CodedError>;
 
 impl Root {
-    /// Searches the index, or the revision that the query names. Also returns true in the second case.
+    /// Searches the index, and the revisions that the query names.
     pub(super) async fn gather_files_or_revision(
         &self,
         resolved: &ResolvedSearch,
         reservation: &Reservation,
-    ) -> Result<(SearchResponse, bool), CodedError> {
-        let mut indexed = SearchResponse::default();
-        if !resolved.is_revision() {
-            indexed = self.gather_files(resolved, reservation).await?;
+    ) -> Searched {
+        if resolved.may_read_git {
+            return self.search_revisions(resolved, None, reservation).await;
         }
-        match self.try_revision(resolved, indexed.summary.as_ref(), reservation).await? {
-            Attempt::Searched(response) => Ok((*response, true)),
-            Attempt::NoRevision(note) => {
-                indexed.summary.get_or_insert_default().advice.extend(note);
-                Ok((indexed, false))
-            }
-        }
+        let indexed = self.gather_files(resolved, reservation).await?;
+        self.revision_if_empty(resolved, indexed, reservation).await
     }
 
-    /// Searches the revision that the query names, if it names one. `indexed` is the result of
-    /// reading the filter as a branch pattern, which takes precedence if it has any matches.
-    pub(super) async fn try_revision(
+    /// Looks up the branch filter in git if the index has no match for it.
+    pub(super) async fn revision_if_empty(
         &self,
         resolved: &ResolvedSearch,
-        indexed: Option<&Summary>,
+        indexed: SearchResponse,
         reservation: &Reservation,
-    ) -> Result<Attempt, CodedError> {
-        // A shard that did not respond may have the branch.
-        let is_decided = indexed.is_some_and(|summary| {
-            summary.num_files > 0 && resolved.query.shape.history.is_none()
-                || summary.shards.len() < self.sharding().shards as usize
-        });
-        match resolved.revision.as_deref().filter(|_| !is_decided) {
-            Some(filter) => self.search_revision(resolved, filter, reservation).await,
-            None => Ok(Attempt::NoRevision(None)),
+    ) -> Searched {
+        // A shard that did not respond may have the branch, and is a gap already.
+        let is_empty = |summary: &Summary| {
+            summary.num_files == 0 && summary.shards.len() == self.sharding().shards as usize
+        };
+        if resolved.revision.is_none()
+            || !indexed.summary.as_ref().is_some_and(is_empty)
+            || self.detached().confirms_indexed_branches(resolved).await
+        {
+            return Ok((indexed, false));
         }
+        self.search_revisions(resolved, Some(indexed), reservation).await
     }
 
-    /// The future is boxed, so that it does not enlarge the future of every other search.
-    fn search_revision<'a>(
+    /// `indexed` is the result of reading the filter as a branch pattern, if it is known. The future is
+    /// boxed, so that it does not enlarge the future of every other search.
+    fn search_revisions<'a>(
         &'a self,
         resolved: &'a ResolvedSearch,
-        filter: &'a RevisionFilter,
+        indexed: Option<SearchResponse>,
         reservation: &'a Reservation,
-    ) -> BoxFuture<'a, Result<Attempt, CodedError>> {
+    ) -> BoxFuture<'a, Searched> {
         Box::pin(async move {
-            let Some(rest) = resolved.query.without_branch_filter() else {
-                return Ok(Attempt::NoRevision(None));
+            let own = self.detached();
+            let (mut response, is_revision) = match (own.plan_revisions(resolved).await?, indexed) {
+                (Some((search, targets)), _) => {
+                    (own.search_targets(&search, &targets, reservation).await?, true)
+                }
+                (None, Some(indexed)) => (indexed, false),
+                (None, None) => (own.gather_files(resolved, reservation).await?, false),
             };
-            let targets = match self.find_targets(resolved, filter, &rest).await? {
-                Ok(targets) => targets,
-                Err(note) => return Ok(Attempt::NoRevision(note)),
-            };
-            if rest.shape.history.is_none() {
-                check_filters(&rest)?;
-            }
-            let search = without_revision(resolved, rest);
-            let scanned = self.scan_targets(&search, &targets, reservation).await;
-            let indexed = self.gather_files(&index_search(&search, &scanned), reservation).await?;
-            let reserved = scanned.file_bytes + encoded_size(&indexed.files);
-            let mut response = self.combine(&search, &targets, indexed, scanned);
-            let note = self.about_structure(&search.query, &response.files).await;
-            response.summary.get_or_insert_default().advice.extend(note);
-            reservation.grow(encoded_size(&response.files).saturating_sub(reserved))?;
-            Ok(Attempt::Searched(Box::new(response)))
+            response.summary = response.summary.map(|summary| own.with_all_gaps(summary));
+            Ok((response, is_revision))
         })
     }
 
-    fn combine(
+    /// Returns the search without its revisions, and their commits. Returns `None` if only the index is
+    /// to be searched.
+    async fn plan_revisions(
+        &self,
+        resolved: &ResolvedSearch,
+    ) -> Result<Option<(ResolvedSearch, Targets)>, CodedError> {
+        let Some((filter, rest)) =
+            resolved.revision.as_ref().zip(resolved.query.without_branch_filter())
+        else {
+            self.record(self.unindexed_revision_gaps(&resolved.query).await?);
+            return Ok(None);
+        };
+        let halfway =
+            resolved.deadline - resolved.deadline.saturating_duration_since(Instant::now()) / 2;
+        let targets = self.find_targets(filter, &rest, halfway).await?;
+        if targets.commits.is_empty() && targets.indexed.is_empty() {
+            self.require_available()?;
+        }
+        if targets.is_ordinary {
+            return Ok(None);
+        }
+        if rest.shape.history.is_none()
+            && let Err(fault) = check_filters(&rest)
+        {
+            if filter.is_certain || targets.indexed.is_empty() {
+                return Err(fault);
+            }
+            self.record(
+                targets
+                    .commits
+                    .iter()
+                    .map(|target| self.not_indexed(&target.repo.name, &target.name)),
+            );
+            return Ok(None);
+        }
+        Ok(Some((without_revision(resolved, rest), targets)))
+    }
+
+    async fn search_targets(
         &self,
         search: &ResolvedSearch,
         targets: &Targets,
-        indexed: SearchResponse,
-        scanned: Scanned,
-    ) -> SearchResponse {
-        let bounds = search.bounds(self.limits().max_answer_bytes);
-        let (mut files, is_cut) =
-            best_files(vec![indexed.files, scanned.files], search.sort, bounds);
-        files.iter_mut().for_each(|file| label(file, targets, search.options.packed_lines));
-        let mut summary = indexed.summary.unwrap_or_default();
-        summary.more |= is_cut || scanned.has_more;
-        summary.num_candidates += scanned.num_candidates;
-        summary.num_bytes_verified += scanned.num_bytes_verified;
-        for (_, group) in &scanned.counts {
-            summary.num_files += group.num_files;
-            summary.num_lines += group.num_lines;
+        reservation: &Reservation,
+    ) -> Result<SearchResponse, CodedError> {
+        let (is_history, mut all) =
+            (search.query.shape.history.is_some(), SearchResponse::default());
+        if let Some(of_branches) = branch_search(search, targets).filter(|_| !is_history) {
+            all = self.gather_files(&of_branches, reservation).await?;
         }
-        add_groups(&mut summary, search, &scanned.counts);
-        for (repo, fault) in targets.failures.iter().chain(&scanned.failures) {
-            summary.missing.push(self.missing_repository(repo, fault));
-        }
-        for missing in &targets.missing {
-            if !summary.missing.contains(missing) {
-                summary.missing.push(missing.clone());
+        for round in rounds(&targets.commits, is_history) {
+            let scanned = self.scan_targets(search, &round, reservation).await;
+            if all.summary.is_none()
+                && scanned.scope.branches.is_empty()
+                && scanned.num_candidates == 0
+            {
+                self.require_available()?;
             }
+            let mut indexed = match self
+                .gather_files(&index_search(search, &scanned), reservation)
+                .await
+            {
+                Err(fault) if all.summary.is_some() => {
+                    self.record(round.iter().map(|target| self.failure(&target.repo.name, &fault)));
+                    break;
+                }
+                indexed => indexed?,
+            };
+            let reserved =
+                scanned.file_bytes + encoded_size(&indexed.files) + encoded_size(&all.files);
+            add_summary(&mut all, indexed.summary.unwrap_or_default());
+            add_summary(&mut all, scan_summary(search, &scanned));
+            indexed.files.extend(scanned.files);
+            indexed
+                .files
+                .iter_mut()
+                .for_each(|file| label(file, &round, search.options.packed_lines));
+            let (files, is_cut) = best_files(
+                vec![all.files, indexed.files],
+                search.sort,
+                search.bounds(self.limits().max_answer_bytes),
+            );
+            reservation.release(reserved);
+            reservation.grow(encoded_size(&files))?;
+            all.files = files;
+            all.summary.get_or_insert_default().more |= is_cut;
         }
-        summary.partial = !summary.missing.is_empty();
-        summary.advice.push(Advice { text: targets.describe(), query: String::new() });
+        let summary = all.summary.get_or_insert_default();
+        merge_groups(summary, search.limit());
+        summary.elapsed_us = search.started.elapsed().as_micros() as u64;
+        summary.advice.extend(
+            targets.notes.iter().map(|text| Advice { text: text.clone(), query: String::new() }),
+        );
         summary.advice.extend(self.about_history(&search.query));
-        SearchResponse { files, summary: Some(summary) }
+        summary.advice.extend(self.about_structure(&search.query, &all.files).await);
+        Ok(all)
     }
+}
+
+/// Splits the commits so that no round has two of one repository, because a result from the index does
+/// not say which commit it stands for. There is always a first round, which gives the state of the shards.
+fn rounds(commits: &[Target], is_history: bool) -> Vec<Vec<&Target>> {
+    let mut rounds = vec![Vec::new()];
+    for of_repo in commits.chunk_by(|a, b| !is_history && a.repo.name == b.repo.name) {
+        rounds.resize(rounds.len().max(of_repo.len()), Vec::new());
+        rounds.iter_mut().zip(of_repo).for_each(|(round, target)| round.push(target));
+    }
+    rounds
+}
+
+/// Returns the search of the indexed branches that the filters match, if there are any.
+fn branch_search(search: &ResolvedSearch, targets: &Targets) -> Option<ResolvedSearch> {
+    let branches = Expr::any(targets.indexed.iter().cloned().map(Atom::Branch).map(Expr::Atom))?;
+    let query = Query {
+        expr: Expr::all([search.query.expr.clone(), branches])?,
+        ..Query::clone(&search.query)
+    };
+    Some(without_revision(&with_all_groups(search), query))
 }
 
 /// Returns the search for `rest`, which is the query without its revision.
@@ -159,21 +231,27 @@ fn without_revision(resolved: &ResolvedSearch, mut rest: Query) -> ResolvedSearc
 
 /// Returns the search for the files that the revision shares with the index.
 fn index_search(search: &ResolvedSearch, scanned: &Scanned) -> ResolvedSearch {
-    // A group beyond the limit may move up when the scanned files are added.
-    let all = search.options.all || search.has_groups();
     ResolvedSearch {
         scope: Some(scanned.scope.encode_to_vec().into()),
-        options: SearchOptions { all, ..search.options },
-        ..search.clone()
+        has_inverted_scope: scanned.scope.branches.iter().any(|scope| scope.is_inverted),
+        ..with_all_groups(search)
     }
 }
 
+/// A group beyond the limit may move up when the scanned files are added.
+fn with_all_groups(search: &ResolvedSearch) -> ResolvedSearch {
+    let all = search.options.all || search.has_groups();
+    ResolvedSearch { options: SearchOptions { all, ..search.options }, ..search.clone() }
+}
+
 /// Marks a file as part of the searched commit, whether it came from the index or from git.
-fn label(file: &mut FileMatch, targets: &Targets, is_packed: bool) {
+fn label(file: &mut FileMatch, round: &[&Target], is_packed: bool) {
     if file.history.is_some() {
         return;
     }
-    targets.commit_in(&file.repo).clone_into(&mut file.commit);
+    if let Ok(at) = round.binary_search_by(|target| target.repo.name.cmp(&file.repo)) {
+        file.commit.clone_from(&round[at].commit);
+    }
     file.branches.clear();
     file.score = 0.0;
     file.signals.clear();
@@ -182,31 +260,60 @@ fn label(file: &mut FileMatch, targets: &Targets, is_packed: bool) {
     }
 }
 
-/// Adds the scanned files to the groups. `counts` has a repository and the counts of one language.
-fn add_groups(summary: &mut Summary, search: &ResolvedSearch, counts: &[(String, Group)]) {
-    let mut groups: BTreeMap<String, Group> =
-        summary.groups.drain(..).map(|group| (group.name.clone(), group)).collect();
-    for (repo, language) in counts {
-        let name = match search.query.shape.select {
-            Select::Repo => repo,
-            Select::Language => &language.name,
-            Select::Match | Select::File | Select::Label => break,
-        };
-        let new = || Group { name: name.clone(), ..Group::default() };
-        let group = groups.entry(name.clone()).or_insert_with(new);
-        group.num_files += language.num_files;
-        group.num_lines += language.num_lines;
+fn scan_summary(search: &ResolvedSearch, scanned: &Scanned) -> Summary {
+    let Scanned { has_more: more, num_candidates, num_bytes_verified, .. } = *scanned;
+    let mut summary = Summary { more, num_candidates, num_bytes_verified, ..Summary::default() };
+    for (repo, language) in &scanned.counts {
+        summary.num_files += language.num_files;
+        summary.num_lines += language.num_lines;
+        summary.groups.extend(match search.query.shape.select {
+            Select::Repo => Some(Group { name: repo.clone(), ..*language }),
+            Select::Language => Some(language.clone()),
+            Select::Match | Select::File | Select::Label => None,
+        });
+    }
+    summary
+}
+
+/// Adds the counts and gaps of a part. The shard versions are those of the first part.
+fn add_summary(response: &mut SearchResponse, part: Summary) {
+    let Some(sum) = &mut response.summary else {
+        response.summary = Some(part);
+        return;
+    };
+    sum.more |= part.more;
+    sum.num_files += part.num_files;
+    sum.num_lines += part.num_lines;
+    sum.num_candidates += part.num_candidates;
+    sum.num_bytes_verified += part.num_bytes_verified;
+    sum.groups.extend(part.groups);
+    sum.missing.extend(part.missing);
+}
+
+/// Adds up the groups with the same name, and keeps the `limit` largest.
+fn merge_groups(summary: &mut Summary, limit: usize) {
+    let mut groups: BTreeMap<String, Group> = BTreeMap::new();
+    for Group { name, num_files, num_lines } in summary.groups.drain(..) {
+        let sum = groups.entry(name.clone()).or_insert(Group { name, ..Group::default() });
+        sum.num_files += num_files;
+        sum.num_lines += num_lines;
     }
     summary.groups = groups.into_values().collect();
     summary.groups.sort_by_key(|group| std::cmp::Reverse(group.num_files));
-    summary.more |= summary.groups.len() > search.limit();
-    summary.groups.truncate(search.limit());
+    summary.more |= summary.groups.len() > limit;
+    summary.groups.truncate(limit);
 }
 
 /// Rejects the result of a leaf that ignored the scope, and so searched other files.
-pub(super) fn require_scope(result: super::ShardResult) -> super::ShardResult {
+pub(super) fn require_scope(
+    result: super::ShardResult,
+    search: &ResolvedSearch,
+) -> super::ShardResult {
     match result {
-        Ok(reply) if !reply.summary.applied_scope => {
+        Ok(reply)
+            if !reply.summary.applied_scope
+                || search.has_inverted_scope && !reply.summary.applied_inversion =>
+        {
             let message = "a query node runs an older release that cannot search a revision";
             Err(CodedError::new(Code::OlderRelease, message).hint("finish the rollout first"))
         }

@@ -3,13 +3,13 @@
 use super::{
     super::{ResolvedSearch, Root, merge::in_order, outdated_ingest, request::to_ms},
     encoded_size,
-    targets::{AT_ONCE, Targets},
+    targets::{AT_ONCE, Target},
 };
 use crate::response_budget::Reservation;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{
-    FileMatch, FileScope, Group, HistoryPart, HistoryRequest, HistoryResponse, HistorySearch,
-    Repository, Scan, SearchOptions,
+    FileMatch, FileScope, GapKind, Group, HistoryPart, HistoryRequest, HistoryResponse,
+    HistorySearch, Missing, Repository, Scan, SearchOptions,
 };
 use ax_query::{Select, Sort};
 use futures::{StreamExt as _, stream};
@@ -28,8 +28,7 @@ pub(super) struct Scanned {
     pub files: Vec<FileMatch>,
     /// Repository names, each with the counts of one language.
     pub counts: Vec<(String, Group)>,
-    /// Repository names, each with a reason why files were not searched.
-    pub failures: Vec<(String, CodedError)>,
+
     /// Whether the scan stopped early, because it had enough results.
     pub has_more: bool,
     pub num_candidates: u64,
@@ -42,19 +41,19 @@ impl Root {
     pub(super) async fn scan_targets(
         &self,
         search: &ResolvedSearch,
-        targets: &Targets,
+        targets: &[&Target],
         reservation: &Reservation,
     ) -> Scanned {
         // The search of the index needs the scope, so it runs afterwards, in the remaining time.
         let time_left = search.deadline.saturating_duration_since(Instant::now());
         let deadline = search.deadline - (time_left / 5).min(Duration::from_secs(2));
         let mut scans = Vec::new();
-        for (repo, commit) in &targets.commits {
-            scans.push(self.scan_repository(search, (repo, commit), deadline, reservation));
+        for target in targets {
+            scans.push(self.scan_target(search, target, deadline, reservation));
         }
         let (mut results, mut all) = (stream::iter(scans).buffered(AT_ONCE), Scanned::default());
         while let Some(one) = results.next().await {
-            all.add(one);
+            all.add(one, self);
             all.keep_best(search, reservation);
             if all.has_enough(search, self.limits().max_answer_bytes) {
                 all.has_more = true;
@@ -64,7 +63,7 @@ impl Root {
         all
     }
 
-    async fn scan_repository(
+    pub(super) async fn scan_repository(
         &self,
         search: &ResolvedSearch,
         (repo, commit): (&Repository, &str),
@@ -103,7 +102,10 @@ impl Root {
                     next
                 }
                 Err(fault) => {
-                    found.failures.push((repo.name.clone(), fault));
+                    self.record([Missing {
+                        revision: commit.to_owned(),
+                        ..self.failure(&repo.name, &fault)
+                    }]);
                     break;
                 }
             };
@@ -112,7 +114,11 @@ impl Root {
             }
         }
         if search.query.shape.select == Select::Label && !found.counts.is_empty() {
-            found.fail(&repo.name, "the files that differ from the index have no tags or fields");
+            self.record_history_gap(
+                &repo.name,
+                GapKind::NotIndexed,
+                "the files that differ from the index have no tags or fields",
+            );
         }
         found
     }
@@ -155,23 +161,30 @@ impl Scanned {
         self.file_bytes += encoded_size(&scan.files);
         self.files.extend(scan.files);
         self.counts.extend(scan.languages.into_iter().map(|group| (repo.to_owned(), group)));
-        scan.gaps.iter().for_each(|gap| self.fail(repo, gap));
+
         self.num_candidates += scan.num_candidates;
         self.num_bytes_verified += scan.num_bytes_verified;
     }
 
-    /// Adds the results of one repository.
-    fn add(&mut self, other: Self) {
-        for scope in other.scope.branches {
+    /// Adds the results of one commit. Only a history search has several in the same repository.
+    fn add(&mut self, other: Self, root: &Root) {
+        for mut scope in other.scope.branches {
+            if let Some(earlier) = self.scope.branches.pop_if(|last| last.repo == scope.repo) {
+                scope = super::commits::union(earlier, scope);
+            }
             if self.scope.encoded_len() + scope.encoded_len() > MAX_SCOPE_BYTES {
-                self.fail(&scope.repo, "too many files differ; search fewer repositories");
+                root.record_history_gap(
+                    &scope.repo,
+                    GapKind::Limit,
+                    "too many files differ; search fewer repositories",
+                );
             } else {
                 self.scope.branches.push(scope);
             }
         }
         self.files.extend(other.files);
         self.counts.extend(other.counts);
-        self.failures.extend(other.failures);
+
         self.num_candidates += other.num_candidates;
         self.num_bytes_verified += other.num_bytes_verified;
         self.file_bytes += other.file_bytes;
@@ -186,10 +199,6 @@ impl Scanned {
             self.file_bytes -= freed;
             reservation.release(freed);
         }
-    }
-
-    fn fail(&mut self, repo: &str, reason: &str) {
-        self.failures.push((repo.to_owned(), CodedError::new(Code::NoHistory, reason)));
     }
 
     /// Checks whether there are more matches than fit in the response.

@@ -1,195 +1,345 @@
-//! Finds the repositories that have a revision, and the commit in each of them.
+//! Finds the commits that a query's revisions name in each repository.
 
-use super::super::{
-    Resolution, ResolvedSearch, Root,
-    branches::{matches_branch, may_search},
-    history::{disabled, has_commits},
+use super::{
+    super::{
+        Resolution, Root,
+        branches::{matches_branch, may_search},
+        history::{disabled, has_commits},
+    },
+    names::{has_branch, has_matching_branch, is_commit_id, is_commit_or_day},
 };
 use ax_common::{dates, plural};
 use ax_engine::FileSearch;
-use ax_model::{Code, CodedError, RepoName, Router};
-use ax_proto::search::{Advice, Missing, Repository};
-use ax_query::{Query, RevisionFilter};
+use ax_model::{Code, CodedError};
+use ax_proto::search::{GapKind, HistoryPart, HistoryRequest, Missing, Repository};
+use ax_query::{Matcher, Query, RevisionFilter, RevisionTerm};
 use futures::{StreamExt as _, stream};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 /// Number of concurrent requests, which is the number that one ingest process handles at a time.
 pub(in crate::root) const AT_ONCE: usize = 2;
-/// Maximum number of repositories, each of which needs its own requests to ingest.
+/// Maximum number of repositories, and of commits. Each needs its own requests to ingest.
 const MAX_REPOSITORIES: usize = 200;
-/// Time limit for resolving a value that may be only a misspelt branch.
-const UNCERTAIN_TIME: Duration = Duration::from_secs(3);
+/// Maximum number of commits that a notice lists.
+const MAX_DESCRIBED: usize = 20;
 
-/// The commits to search.
-#[derive(Debug, Default)]
-pub(super) struct Targets {
-    /// The repositories that have the revision, sorted by name, with the commit's ID.
-    pub commits: Vec<(Repository, String)>,
-    /// The repositories in which the revision could not be looked up.
-    pub failures: Vec<(String, CodedError)>,
-    /// The shards whose repositories could not all be listed.
-    pub missing: Vec<Missing>,
-    /// For each repository without the revision, the reason.
-    unknown: Vec<String>,
-    revision: String,
+/// A commit to search.
+#[derive(Debug, Clone)]
+pub(super) struct Target {
+    pub repo: Repository,
+    /// The tag, or the revision as it was typed.
+    pub name: String,
+    pub commit: String,
+    /// For a range, the commit whose history is left out.
+    pub since: Option<String>,
 }
 
+/// The meaning of a query's branch filters.
+#[derive(Debug, Default)]
+pub(super) struct Targets {
+    /// The commits, sorted by repository.
+    pub commits: Vec<Target>,
+    /// The filters that match indexed branches.
+    pub indexed: Vec<Matcher>,
+    /// Tell the user which commits are searched, and which revisions do not exist.
+    pub notes: Vec<String>,
+    /// Whether the index alone can answer the query.
+    pub is_ordinary: bool,
+}
+
+/// The commits of a revision in one repository, or the reason why it has none.
+type Found = Result<Vec<Target>, String>;
+
 impl Root {
-    /// Resolves the revision in the repositories that `rest` can match. If the filter turns out to
-    /// be an ordinary branch filter, the inner result is an error with an optional note for the user.
+    /// Resolves the revisions in the repositories that `rest` can match. A failed lookup is a gap.
     pub(super) async fn find_targets(
         &self,
-        resolved: &ResolvedSearch,
         filter: &RevisionFilter,
         rest: &Query,
-    ) -> Result<Result<Targets, Option<Advice>>, CodedError> {
-        if !self.has_history() {
-            return if filter.is_certain { Err(disabled()) } else { Ok(Err(None)) };
+        deadline: Instant,
+    ) -> Result<Targets, CodedError> {
+        if filter.is_certain && !self.has_history() {
+            return Err(disabled());
         }
-        if rest.shape.history.is_none() && self.confirms_indexed_branches(resolved).await {
-            return Ok(Err(None));
+        let repos = self.searched_repositories(rest).await?;
+        let (mut all, mut is_certain) = (Targets::default(), filter.is_certain);
+        for matcher in &filter.matchers {
+            let is_indexed = repos.iter().any(|repo| has_matching_branch(repo, matcher));
+            let wanted = self.repositories_to_ask(matcher, &repos, rest, is_indexed)?;
+            let own = self.detached();
+            let (found, unknown) = own.resolve_in_each(&wanted, matcher, deadline).await;
+            if found.len() > self.max_targets() {
+                return Err(too_many_commits(self.max_targets()));
+            }
+            // A commit that one repository has is not missing from the shallow clone of another.
+            let is_located = is_commit_id(matcher.source()) && !found.is_empty();
+            self.record(
+                own.gaps()
+                    .into_iter()
+                    .filter(|gap| !is_located || gap.kind() != GapKind::ShallowClone),
+            );
+            // A date is not a misspelt branch, so the response must explain why it has no commit.
+            is_certain |=
+                !is_indexed && dates::is_iso_date(matcher.source()) && !unknown.is_empty();
+            if !is_indexed || !found.is_empty() {
+                all.notes.push(describe(matcher.source(), &found, &unknown, own.gaps().is_empty()));
+            }
+            let is_tag = !found.is_empty();
+            all.commits.extend(found);
+            all.indexed.extend(is_indexed.then(|| matcher.clone()));
+            if rest.shape.history.is_some() {
+                is_certain |= is_tag || self.has_history() && needs_ancestors(matcher, &repos);
+                all.commits.extend(indexed_targets(matcher, &repos, is_tag));
+            }
         }
-        let all = match self.candidate_repositories(&resolved.text).await {
-            Err(_) if !filter.is_certain => return Ok(Err(None)),
-            all => all?,
+        all.is_ordinary = !is_certain && (all.commits.is_empty() || rest.shape.history.is_some());
+        let key = |target: &Target| {
+            (target.repo.name.clone(), target.commit.clone(), target.since.clone())
         };
-        let revision = &filter.name();
-        let has_branch = |repo: &Repository| {
-            let mut names = repo.branches.iter().map(|branch| branch.name.as_str());
-            let is_left_out = repo.branches_left_out.iter().any(|name| name == revision);
-            may_search(&rest.expr, &repo.name)
-                && (is_left_out
-                    || names
-                        .any(|name| matches_branch(&filter.matcher, name, &repo.default_branch)))
-        };
-        // The history index knows the commits of the default branch, but not which of them another
-        // branch shares.
-        let needs_ancestors = |repo: &Repository| {
-            rest.shape.history.is_some()
-                && may_search(&rest.expr, &repo.name)
-                && repo.branches.iter().any(|it| {
-                    it.name != repo.default_branch && filter.matcher.is_match(it.name.as_bytes())
-                })
-                && repo.branches.iter().any(|it| {
-                    it.name.trim_start_matches("refs/tags/")
-                        == revision.trim_start_matches("refs/tags/")
-                })
-        };
-        if all.repositories.iter().any(has_branch) && !all.repositories.iter().any(needs_ancestors)
-        {
-            return Ok(Err(None));
+        all.commits.sort_by_cached_key(key);
+        all.commits.dedup_by_key(|target| key(target));
+        if !all.is_ordinary && all.commits.len() > self.max_targets() {
+            if filter.is_certain {
+                return Err(too_many_commits(self.max_targets()));
+            }
+            self.record_gap(
+                &all.commits[self.max_targets()].repo.name,
+                Code::LimitReached,
+                too_many_commits(self.max_targets()).message,
+            );
+            all.is_ordinary = !all.indexed.is_empty();
+            all.commits.truncate(self.max_targets());
         }
-        let limit = if filter.is_certain { Duration::MAX } else { UNCERTAIN_TIME };
-        let time_left = resolved.deadline.saturating_duration_since(Instant::now());
-        let deadline = Instant::now() + limit.min(time_left / 2);
-        let found = match selected_repositories(all.repositories, rest) {
-            Ok(repos) => self.resolve_in_each(repos, revision, deadline).await,
-            Err(fault) if filter.is_certain => return Err(fault),
-            Err(fault) => return Ok(Err(Some(unchecked(revision, &fault)))),
-        };
-        // A date is not a misspelt branch, so the response must explain why it has no commit.
-        let is_date = dates::is_iso_date(revision) && !found.unknown.is_empty();
-        if filter.is_certain || is_date || !found.commits.is_empty() {
-            return Ok(Ok(Targets { missing: all.missing, ..found }));
-        }
-        Ok(Err(found.failures.first().map(|(_, fault)| unchecked(revision, fault))))
+        Ok(all)
     }
 
+    /// Returns the number of repositories, and of commits, that one request may read from git.
+pub(in crate::root) fn max_targets(&self) -> usize { self.limits().cap(MAX_REPOSITORIES) }
+
+/// Selects the repositories in which git has to look up a value.
+    fn repositories_to_ask(
+        &self,
+        matcher: &Matcher,
+        repos: &[Repository],
+        rest: &Query,
+        is_indexed: bool,
+    ) -> Result<Vec<Repository>, CodedError> {
+        let (mut wanted, is_few) = (Vec::new(), repos.len() <= self.max_targets());
+        let name = match matcher.revision_term() {
+            RevisionTerm::Pattern => return Ok(wanted),
+            RevisionTerm::Name(name) => name,
+            RevisionTerm::Fixed(tag)
+                if !is_few && tag.starts_with("refs/tags/") && !tag.contains(['~', '^']) =>
+            {
+                tag.to_owned()
+            }
+            _ => return selected_repositories(repos.to_vec(), rest, self.max_targets()),
+        };
+        let tagged = self.repositories_with_tag(rest, &name);
+        let is_branch = repos.iter().any(|repo| has_branch(repo, &name));
+        for repo in repos.iter().filter(|repo| has_commits(repo) && !has_branch(repo, &name)) {
+            // If no branch matches, the name may be a short commit ID, or a tag that is not reported yet.
+            let is_possible =
+                !is_indexed && self.has_history() && (is_few || !self.knows_tags(&repo.name));
+            if repo.branches_left_out.contains(&name) && !tagged.contains(&repo.name) {
+                self.record([self.not_indexed(&repo.name, &name)]);
+            } else if is_possible
+                || tagged.contains(&repo.name)
+                || !is_branch && is_commit_or_day(&name)
+            {
+                wanted.push(repo.clone());
+            }
+        }
+        let first = wanted.first().map(|repo| repo.name.clone()).unwrap_or_default();
+        selected_repositories(wanted, rest, self.max_targets()).or_else(|fault| {
+            if matcher.is_revision() {
+                return Err(fault);
+            }
+            self.record_gap(
+                &first,
+                Code::LimitReached,
+                format!("cannot look up {name} as a tag or a commit: {}", fault.message),
+            );
+            Ok(Vec::new())
+        })
+    }
+
+    /// Returns the commits of a value, and a reason for each repository that lacks it.
     async fn resolve_in_each(
         &self,
-        repos: Vec<Repository>,
-        revision: &str,
+        repos: &[Repository],
+        matcher: &Matcher,
         deadline: Instant,
-    ) -> Targets {
+    ) -> (Vec<Target>, Vec<String>) {
         let mut lookups = Vec::new();
         for repo in repos {
             lookups.push(async move {
-                let found = self.resolve_before(&repo, revision, deadline).await;
-                (repo, found)
+                (repo, before(deadline, self.resolve_term(repo, matcher)).await)
             });
         }
         let mut results = stream::iter(lookups).buffered(AT_ONCE);
-        let mut targets = Targets { revision: revision.to_owned(), ..Targets::default() };
-        while let Some((repo, found)) = results.next().await {
+        let (mut targets, mut unknown) = (Vec::new(), Vec::new());
+        while targets.len() <= self.max_targets()
+            && let Some((repo, found)) = results.next().await
+        {
             match found {
-                Ok(Resolution::Commit(commit)) => targets.commits.push((repo, commit)),
-                Ok(Resolution::Unknown(reason)) => targets.unknown.push(reason),
-                Err(fault) => targets.failures.push((repo.name, fault)),
+                Ok(Ok(found)) => targets.extend(found),
+                Ok(Err(reason)) => unknown.push(reason),
+                Err(fault) => self.record([Missing {
+                    revision: matcher.source().to_owned(),
+                    ..self.failure(&repo.name, &fault)
+                }]),
             }
         }
-        targets
+        (targets, unknown)
     }
 
-    /// Like [`Self::resolve_revision`], with a deadline.
-    pub(in crate::root) async fn resolve_before(
+    async fn resolve_term(
         &self,
         repo: &Repository,
-        revision: &str,
-        deadline: Instant,
-    ) -> Result<Resolution, CodedError> {
-        let late = || {
-            let message = "the deadline expired before the revision was looked up";
-            CodedError::new(Code::QueryDeadline, message)
+        matcher: &Matcher,
+    ) -> Result<Found, CodedError> {
+        let (since, name) = match matcher.revision_term() {
+            RevisionTerm::Pattern => return Ok(Ok(Vec::new())),
+            RevisionTerm::Tags(glob) => return self.resolve_tags(repo, glob).await,
+            RevisionTerm::Name(name) => (None, name),
+            RevisionTerm::Fixed(name) => (None, name.to_owned()),
+            RevisionTerm::Range(from, to) => match self.resolve_revision(repo, from).await? {
+                Resolution::Commit(since) => (Some(since), to.to_owned()),
+                Resolution::Unknown(reason) => return Ok(Err(reason)),
+            },
         };
-        if Instant::now() >= deadline {
-            return Err(late());
-        }
-        let lookup = self.resolve_revision(repo, revision);
-        tokio::time::timeout_at(deadline.into(), lookup).await.map_err(|_| late())?
+        Ok(match self.resolve_revision(repo, &name).await? {
+            Resolution::Commit(commit) => {
+                Ok(vec![Target { repo: repo.clone(), name, commit, since }])
+            }
+            Resolution::Unknown(reason) => Err(reason),
+        })
     }
 
-    /// Reports a repository as missing. Responses list missing parts by shard, so this names the
-    /// shard that has the repository's record.
-    pub(in crate::root) fn missing_repository(&self, repo: &str, fault: &CodedError) -> Missing {
-        let router = Router::new(self.sharding().partitions);
-        Missing {
-            shard: RepoName::new(repo).map_or(0, |name| router.home_of_repo(&name).0),
-            code: fault.code.as_str().to_owned(),
-            reason: format!("{repo}: {}", fault.message),
-        }
+    async fn resolve_tags(&self, repo: &Repository, glob: &str) -> Result<Found, CodedError> {
+        let request = HistoryRequest {
+            repo: repo.name.clone(),
+            part: HistoryPart::Tags.into(),
+            commit: glob.to_owned(),
+            heads: repo.branches.iter().map(|branch| branch.commit.clone()).collect(),
+            limit: self.max_targets() as u32 + 1,
+            ..Default::default()
+        };
+        let tags = self.ask_history(request).await?.tags.into_iter();
+        let found: Vec<_> = tags
+            .map(|tag| Target {
+                repo: repo.clone(),
+                name: tag.name,
+                commit: tag.commit,
+                since: None,
+            })
+            .collect();
+        Ok(if found.is_empty() { Err("no tag matches".to_owned()) } else { Ok(found) })
     }
 }
 
-impl Targets {
-    /// Returns the commit that is searched in a repository.
-    pub fn commit_in(&self, name: &str) -> &str {
-        let found = self.commits.binary_search_by(|(repo, _)| repo.name.as_str().cmp(name));
-        found.map_or("", |index| &self.commits[index].1)
+/// Runs the lookup of a revision with a deadline.
+pub(in crate::root) async fn before<T>(
+    deadline: Instant,
+    lookup: impl Future<Output = Result<T, CodedError>>,
+) -> Result<T, CodedError> {
+    let late = || {
+        CodedError::new(
+            Code::QueryDeadline,
+            "the deadline expired before the revision was looked up",
+        )
+    };
+    if Instant::now() >= deadline {
+        return Err(late());
     }
+    tokio::time::timeout_at(deadline.into(), lookup).await.map_err(|_| late())?
+}
 
-    /// Tells the user which commits were searched.
-    pub fn describe(&self) -> String {
-        let revision = &self.revision;
-        let searched = match (&self.commits[..], &self.unknown[..]) {
-            ([], _) if !self.failures.is_empty() => return format!("Cannot look up {revision}."),
-            ([], [reason, others @ ..]) if others.iter().all(|other| other == reason) => {
-                return format!("Cannot search {revision}: {reason}.");
-            }
-            ([], _) => return format!("The revision {revision} was not found in any repository."),
-            ([(repo, commit)], _) => format!("commit {commit:.12} of {}", repo.name),
-            (all, _) => format!("{} repositories", all.len()),
-        };
-        match self.unknown.len() {
-            0 => format!("Searched {revision} in {searched}."),
-            number => format!(
-                "Searched {revision} in {searched}. Skipped {} without that revision.",
-                plural(number, "repository")
-            ),
+/// The history index knows the commits of the default branch, but not which of them another branch shares.
+fn needs_ancestors(matcher: &Matcher, repos: &[Repository]) -> bool {
+    let RevisionTerm::Name(name) = matcher.revision_term() else { return false };
+    repos.iter().filter(|repo| has_branch(repo, &name)).any(|repo| {
+        repo.branches.iter().any(|branch| {
+            branch.name != repo.default_branch && matcher.is_match(branch.name.as_bytes())
+        })
+    })
+}
+
+/// Returns the indexed branches whose history a value selects. An exact name selects only itself.
+fn indexed_targets(matcher: &Matcher, repos: &[Repository], is_tag: bool) -> Vec<Target> {
+    let exact = match matcher.revision_term() {
+        RevisionTerm::Name(name) if is_tag || repos.iter().any(|repo| has_branch(repo, &name)) => {
+            Some(name)
         }
+        _ => None,
+    };
+    let mut targets = Vec::new();
+    for repo in repos.iter().filter(|repo| has_commits(repo)) {
+        let selected = repo.branches.iter().filter(|branch| match &exact {
+            Some(name) => branch.name == *name,
+            None => matches_branch(matcher, &branch.name, &repo.default_branch),
+        });
+        targets.extend(selected.map(|branch| Target {
+            repo: repo.clone(),
+            name: branch.name.clone(),
+            commit: branch.commit.clone(),
+            since: None,
+        }));
     }
+    targets
+}
+
+fn describe(revision: &str, found: &[Target], unknown: &[String], is_complete: bool) -> String {
+    let searched = match (found, unknown) {
+        ([], _) if !is_complete => return format!("Cannot look up {revision}."),
+        ([], [reason, others @ ..]) if others.iter().all(|other| other == reason) => {
+            return format!("Cannot search {revision}: {reason}.");
+        }
+        ([], _) => return format!("The revision {revision} was not found in any repository."),
+        (tags, _) if revision.contains(['*', '?']) => {
+            let listed = tags
+                .iter()
+                .take(MAX_DESCRIBED)
+                .map(|tag| format!("{} ({:.12})", tag.name, tag.commit));
+            let more = if tags.len() > MAX_DESCRIBED { ", …" } else { "" };
+            format!(
+                "{}: {}{more}",
+                plural(tags.len(), "tag"),
+                listed.collect::<Vec<_>>().join(", ")
+            )
+        }
+        ([only], _) => format!("commit {:.12} of {}", only.commit, only.repo.name),
+        (all, _) => format!("{} repositories", all.len()),
+    };
+    match unknown.len() {
+        0 => format!("Searched {revision} in {searched}."),
+        number => format!(
+            "Searched {revision} in {searched}. Skipped {} without that revision.",
+            plural(number, "repository")
+        ),
+    }
+}
+
+fn too_many_commits(max: usize) -> CodedError {
+    let message =
+        format!("the query selects more than {max} revisions to read from git");
+    CodedError::new(Code::QueryTooLarge, message)
+        .in_field("q")
+        .hint("select fewer tags or repositories")
 }
 
 /// Returns the git repositories that a query can match. Fails if there are too many.
 pub(in crate::root) fn selected_repositories(
     mut repos: Vec<Repository>,
-    query: &Query,
+    query: &Query, max: usize,
 ) -> Result<Vec<Repository>, CodedError> {
     repos.retain(|repo| has_commits(repo) && may_search(&query.expr, &repo.name));
-    if repos.len() <= MAX_REPOSITORIES {
+    if repos.len() <= max {
         return Ok(repos);
     }
     let message = format!(
-        "the query selects {} repositories, but at most {MAX_REPOSITORIES} can be read from git",
+        "the query selects {} repositories, but at most {max} can be read from git",
         repos.len()
     );
     let fault = CodedError::new(Code::QueryTooLarge, message).in_field("q");
@@ -203,9 +353,4 @@ pub(in crate::root) fn check_filters(query: &Query) -> Result<(), CodedError> {
     Err(CodedError::new(Code::QueryBadValue, message)
         .in_field("q")
         .hint("search for text instead, or select an indexed branch or tag, as in rev:^NAME$"))
-}
-
-fn unchecked(revision: &str, fault: &CodedError) -> Advice {
-    let text = format!("Cannot check whether {revision} is a tag or a commit: {}.", fault.message);
-    Advice { text, query: String::new() }
 }

@@ -51,7 +51,7 @@ pub fn routes(config: &Config, cluster: &Cluster, plugins: &Plugins) -> Router {
         let answer = history.ask(request).await;
         answer
             .map(|answer| answer.encode_to_vec())
-            .map_err(|fault| (StatusCode::GONE, fault.message))
+            .map_err(|fault| (status(fault.code), fault.message))
     };
     Router::new().route("/history", require_admin_token(post(answer), &AdminToken::new(&token)))
 }
@@ -89,23 +89,23 @@ struct Local {
 #[async_trait]
 impl History for Local {
     async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
-        let found = self.cluster.get::<Registration>(&request.repo).await.map_err(lacks)?;
+        let found = self.cluster.get::<Registration>(&request.repo).await.map_err(unavailable)?;
         let found = found.map(|found| found.value).filter(|found| !found.removed);
         let registration = found.ok_or_else(|| lacks("the repository is not registered"))?;
         let turn = tokio::time::timeout(TIMEOUT, self.turns.clone().acquire_owned()).await;
-        let turn = turn.map_err(|_| lacks("too many concurrent history requests"))?;
+        let turn = turn.map_err(|_| unavailable("too many concurrent history requests"))?;
         let state = self
             .plugins
             .now()
-            .ok_or_else(|| lacks("the filter plugins have not been loaded yet"))?;
+            .ok_or_else(|| unavailable("the filter plugins have not been loaded yet"))?;
         let (data_dir, filter) = (self.data_dir.clone(), super::plugins::current_filter(&state));
         let checkpoint =
-            self.cluster.get::<IngestCheckpoint>(&request.repo).await.map_err(lacks)?;
+            self.cluster.get::<IngestCheckpoint>(&request.repo).await.map_err(unavailable)?;
         let checkpoint =
-            checkpoint.ok_or_else(|| lacks("the repository has not been imported yet"))?;
+            checkpoint.ok_or_else(|| unavailable("the repository has not been imported yet"))?;
         filter
             .require_none_lost(&ax_ingest::UsedFilters::of([&checkpoint.value]))
-            .map_err(|fault| lacks(fault.message))?;
+            .map_err(|fault| unavailable(fault.message))?;
         blocking(move || {
             let _turn = turn;
             ax_ingest::history::read(&data_dir, &registration, &request, &filter)
@@ -116,4 +116,13 @@ impl History for Local {
 
 fn lacks(why: impl ToString) -> CodedError {
     CodedError::new(Code::NoHistory, why.to_string())
+}
+
+fn unavailable(why: impl ToString) -> CodedError {
+    CodedError::new(Code::HistoryUnavailable, why.to_string()).hint("try again shortly")
+}
+
+/// A lasting error is 410, because 404 means that ingest does not have the route.
+fn status(code: Code) -> StatusCode {
+    if code.is_temporary() { ax_query_node_http::status_for_code(code) } else { StatusCode::GONE }
 }

@@ -1,9 +1,9 @@
 //! Requests history from the ingest processes in `query.history_urls`.
 
-use super::{CONNECT_TIMEOUT, TIMEOUT, lacks, mutual_tls, token};
+use super::{CONNECT_TIMEOUT, TIMEOUT, lacks, mutual_tls, token, unavailable};
 use async_trait::async_trait;
 use ax_config::Config;
-use ax_model::CodedError;
+use ax_model::{Code, CodedError};
 use ax_proto::search::{HistoryRequest, HistoryResponse};
 use ax_query_node_search::root::History;
 use ax_tls::PeerCertificates;
@@ -71,16 +71,18 @@ async fn resolve_urls(url: &Url) -> Vec<Url> {
 }
 
 /// Returns the first successful response. If all calls fail, prefers an error from a process that
-/// responded, because it is more informative.
+/// has the repository, and then from one that responded.
 async fn first_answer<F>(calls: impl IntoIterator<Item = F>) -> Result<HistoryResponse, CodedError>
 where
     F: Future<Output = Result<HistoryResponse, CodedError>>,
 {
-    let (mut calls, mut why) = (FuturesUnordered::from_iter(calls), lacks(AWAY));
+    let (mut calls, mut why) = (FuturesUnordered::from_iter(calls), unavailable(AWAY));
     while let Some(answer) = calls.next().await {
         match answer {
             Ok(answer) => return Ok(answer),
-            Err(fault) if fault.message != AWAY => why = fault,
+            Err(fault) if fault.message != AWAY && why.code == Code::HistoryUnavailable => {
+                why = fault
+            }
             Err(_) => {}
         }
     }
@@ -98,12 +100,19 @@ impl Remote {
         let (status, body) =
             self.post(at, url, request.encode_to_vec()).await.map_err(|error| {
                 tracing::info!(host = url.host_str(), ?error, "a history request to ingest failed");
-                lacks(AWAY)
+                unavailable(AWAY)
             })?;
         match status {
-            StatusCode::OK => HistoryResponse::decode(body).map_err(lacks),
+            StatusCode::OK => HistoryResponse::decode(body).map_err(unavailable),
             StatusCode::GONE => Err(lacks(String::from_utf8_lossy(&body))),
-            status => Err(lacks(format!(
+            StatusCode::SERVICE_UNAVAILABLE => {
+                Err(unavailable(format!("{:.300}", String::from_utf8_lossy(&body))))
+            }
+            StatusCode::GATEWAY_TIMEOUT => Err(CodedError::new(
+                Code::QueryDeadline,
+                format!("{:.300}", String::from_utf8_lossy(&body)),
+            )),
+            status => Err(unavailable(format!(
                 "ingest returned {status}; check that it has `ingest.history` enabled and the \
                  same `cluster.admin_token` as this node"
             ))),
@@ -148,7 +157,7 @@ mod tests {
 
     #[tokio::test]
     async fn first_answer_prefers_success_then_a_specific_error() {
-        let (away, lacking) = (|| ready(Err(lacks(AWAY))), || ready(Err(lacks("no mirror"))));
+        let (away, lacking) = (|| ready(Err(unavailable(AWAY))), || ready(Err(lacks("no mirror"))));
         assert!(first_answer([away(), lacking(), ready(Ok(Default::default()))]).await.is_ok());
         let fault = first_answer([away(), lacking(), away()]).await.unwrap_err();
         assert_eq!(fault.message, "no mirror");

@@ -1,7 +1,7 @@
 //! Questions, answers, structural search, rewrites and reviews, through a real server.
 
 mod ask;
-mod model;
+pub mod model;
 mod permissions;
 mod questions;
 mod review;
@@ -13,14 +13,14 @@ use std::path::Path;
 
 const CLIENT: &str = "import time\n\n\ndef connect(host):\n    return host\n\n\n# Waits longer after each failure.\ndef retrying(request):\n    time.sleep(1)\n    return request.send()\n";
 
-async fn repository(folder: &Path, name: &str, files: &[(&str, &str)]) -> GitRepo {
+pub async fn repository(folder: &Path, name: &str, files: &[(&str, &str)]) -> GitRepo {
     let repo = GitRepo::init(folder.join(name), name).await.unwrap();
     files.iter().for_each(|(path, text)| repo.write(path, text).unwrap());
     repo.commit("First").await.unwrap();
     repo
 }
 
-async fn serve(folder: &Path, repos: &[&GitRepo], settings: &[(&str, &str)]) -> Standalone {
+pub async fn serve(folder: &Path, repos: &[&GitRepo], settings: &[(&str, &str)]) -> Standalone {
     let paths: Vec<_> = repos.iter().map(|repo| repo.path()).collect();
     let settings = [settings, &[("AX_CLUSTER__LEASE_TTL_MS", "60000")]].concat();
     let mut server = Standalone::spawn(&folder.join("data"), &paths, &settings).await.unwrap();
@@ -40,7 +40,7 @@ async fn serve(folder: &Path, repos: &[&GitRepo], settings: &[(&str, &str)]) -> 
 }
 
 /// Returns the exit status, and the output followed by the errors.
-async fn ax(server: &Standalone, arguments: &[&str]) -> (i32, String) {
+pub async fn ax(server: &Standalone, arguments: &[&str]) -> (i32, String) {
     let output = server.client(arguments).await.unwrap();
     (
         output.status.code().unwrap(),

@@ -1,0 +1,146 @@
+//! Recognises the values of `branch:` that name a tag, without a request to ingest. A search of
+//! indexed branches therefore never depends on ingest.
+
+use super::super::{ResolvedSearch, Root, branches::matches_branch};
+use ax_common::dates;
+use ax_model::{Code, CodedError};
+use ax_proto::search::{GapKind, Missing, Repository};
+use ax_query::{Atom, Matcher, Query, RevisionTerm};
+use std::collections::BTreeSet;
+
+impl Root {
+    /// Checks whether a search may need git even if indexed branches match.
+    pub(in crate::root) fn may_name_revision(&self, search: &ResolvedSearch) -> bool {
+        let query = &search.query;
+        search
+            .revision
+            .as_ref()
+            .is_some_and(|filter| filter.is_certain || query.shape.history.is_some())
+            || names(query).any(|(_, name, _)| {
+                is_commit_or_day(&name) || !self.repositories_with_tag(query, &name).is_empty()
+            })
+    }
+
+    /// Returns the searched repositories that may have a tag. Hashes can collide, so only git is certain.
+    pub(super) fn repositories_with_tag(&self, query: &Query, name: &str) -> BTreeSet<String> {
+        let Some(cluster) = &self.inner.cluster else { return BTreeSet::new() };
+        let short = name.strip_prefix("refs/tags/").or(name.strip_prefix("tags/")).unwrap_or(name);
+        let (hashes, rows) = ([name, short].map(ax_model::tag_hash), cluster.progress.rows());
+        let tagged = rows.values().filter(|row| {
+            row.tags.as_ref().is_some_and(|tags| {
+                tags.is_overflowing
+                    || hashes.iter().any(|hash| tags.hashes.binary_search(hash).is_ok())
+            }) && self.may_read(&row.name)
+                && query.expr.may_match_repository(&row.name)
+        });
+        tagged.map(|row| row.name.clone()).collect()
+    }
+
+    /// Checks whether ingest has reported the tags of a repository. An older release does not.
+    pub(super) fn knows_tags(&self, repo: &str) -> bool {
+        self.inner.cluster.as_ref().is_some_and(|cluster| {
+            cluster.progress.rows().get(repo).is_some_and(|row| row.tags.is_some())
+        })
+    }
+
+    /// For a query that can use only the index, returns a gap for each unindexed tag that it names.
+    /// Fails if a name can mean nothing but a revision.
+    pub(in crate::root) async fn unindexed_revision_gaps(
+        &self,
+        query: &Query,
+    ) -> Result<Vec<Missing>, CodedError> {
+        let mut gaps = Vec::new();
+        for (matcher, name, is_negated) in names(query) {
+            let tagged = self.repositories_with_tag(query, &name);
+            if tagged.is_empty() && !is_commit_or_day(&name) {
+                continue;
+            }
+            let repos = self.searched_repositories(query).await?;
+            if !repos.iter().any(|repo| has_matching_branch(repo, matcher)) {
+                if query.revision()?.is_some() {
+                    super::check_filters(query)?;
+                }
+                return Err(matcher.misplaced_revision().into());
+            }
+            let unindexed = repos.iter().filter(|repo| {
+                !is_negated && tagged.contains(&repo.name) && !has_branch(repo, &name)
+            });
+            gaps.extend(unindexed.map(|repo| self.not_indexed(&repo.name, &name)));
+        }
+        Ok(gaps)
+    }
+
+    pub(in crate::root) fn not_indexed(&self, repo: &str, name: &str) -> Missing {
+        let reason = format!("{name} of {repo} was not searched, because it is not indexed");
+        Missing {
+            kind: GapKind::NotIndexed.into(),
+            revision: name.to_owned(),
+            ..self.gap(repo, Code::NoHistory, reason)
+        }
+    }
+
+    /// Makes each `branch:` filter that is the whole name of a branch or tag match only that name.
+    /// Returns `None` if there is no such filter.
+    pub async fn with_exact_branches(&self, query: &Query) -> Result<Option<Query>, CodedError> {
+        let mut exact: Vec<_> = names(query).map(|(_, name, _)| name).collect();
+        if exact.is_empty() {
+            return Ok(None);
+        }
+        let expanded = self.expand_sets(&query.clone().into(), self.deadline()).await?;
+        let (own, searched) =
+            (self.detached(), expanded.as_ref().map_or(query, |found| &found.query));
+        let repos = own.searched_repositories(searched).await?;
+        let num_names = exact.len();
+        exact.retain(|name| {
+            repos.iter().any(|repo| has_branch(repo, name) || repo.branches_left_out.contains(name))
+                || !self.repositories_with_tag(searched, name).is_empty()
+        });
+        if exact.len() < num_names && !own.gaps().is_empty() {
+            return Err(CodedError::new(
+                Code::ShardUnavailable,
+                "cannot list the branches, because part of the index is unavailable",
+            ));
+        }
+        Ok(query.with_exact_branches(&exact))
+    }
+
+    /// Lists the repositories that the `repo:` filters of `query` allow.
+    pub(in crate::root) async fn searched_repositories(
+        &self,
+        query: &Query,
+    ) -> Result<Vec<Repository>, CodedError> {
+        let mut repos = self.candidate_repositories(&query.to_string()).await?.repositories;
+        repos.retain(|repo| query.expr.may_match_repository(&repo.name));
+        Ok(repos)
+    }
+}
+
+/// Lists the branch filters that are spelt like a name, with that name and whether they are negated.
+fn names(query: &Query) -> std::vec::IntoIter<(&Matcher, String, bool)> {
+    let mut found = Vec::new();
+    for (atom, is_negated) in query.atoms() {
+        if let Atom::Branch(matcher) = atom
+            && let RevisionTerm::Name(name) = matcher.revision_term()
+        {
+            found.push((matcher, name, is_negated));
+        }
+    }
+    found.into_iter()
+}
+
+pub(super) fn has_branch(repo: &Repository, name: &str) -> bool {
+    repo.branches.iter().any(|branch| branch.name == name)
+}
+
+pub(in crate::root) fn has_matching_branch(repo: &Repository, matcher: &Matcher) -> bool {
+    repo.branches.iter().any(|branch| matches_branch(matcher, &branch.name, &repo.default_branch))
+}
+
+/// Checks whether text looks like a commit ID, which git abbreviates to at least seven digits.
+pub(in crate::root) fn is_commit_id(text: &str) -> bool {
+    (7..=64).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+pub(super) fn is_commit_or_day(name: &str) -> bool {
+    is_commit_id(name) || dates::is_iso_date(name)
+}
