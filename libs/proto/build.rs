@@ -62,6 +62,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .message_attribute(".ax.connections", AS_JSON)
         .message_attribute(".ax.access.v1.Grant", AS_JSON)
         .message_attribute(".ax.search.v1.FileDiff", AS_RESPONSE)
+        // These fields are for reviews and models, and are not part of the HTTP API.
+        .field_attribute("FileDiff.omission", "#[serde(skip)]")
+        .field_attribute("FileDiff.is_excluded", "#[serde(skip)]")
+        .field_attribute("FileDiff.redacted", "#[serde(skip)]")
         .message_attribute(".ax.search.v1.DiffHunk", AS_RESPONSE)
         .compile_protos(&files, &[root.to_path_buf()])?;
     Ok(())

@@ -70,6 +70,8 @@ pub struct HistoryIndexBody {
     pub num_incomplete: u64,
     /// Why indexing cannot continue; empty if it can.
     pub failure: String,
+    /// Whether the repository is a shallow clone, whose older commits cannot be indexed.
+    pub shallow: bool,
 }
 
 impl ChangedLineBody {
@@ -163,7 +165,7 @@ impl From<pb::CommitMatch> for CommitMatchBody {
 impl HistoryIndexBody {
     /// Returns `None` if the history is not indexed.
     pub fn new(depth: u32, progress: Option<HistoryProgress>) -> Option<Self> {
-        let HistoryProgress { is_complete, num_waiting, num_incomplete, failure } =
+        let HistoryProgress { is_complete, num_waiting, num_incomplete, failure, is_shallow } =
             progress.unwrap_or_default();
         (depth > 0).then(|| Self {
             depth: HistoryDepth(depth).to_string(),
@@ -171,6 +173,7 @@ impl HistoryIndexBody {
             num_waiting,
             num_incomplete,
             failure,
+            shallow: is_shallow,
         })
     }
 
@@ -197,7 +200,11 @@ impl HistoryIndexBody {
 
 impl fmt::Display for HistoryIndexBody {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} commits", self.depth)?;
+        if self.shallow {
+            write!(f, "only the commits of a shallow clone")?;
+        } else {
+            write!(f, "{} commits", self.depth)?;
+        }
         self.pending().map_or(Ok(()), |pending| write!(f, ", {pending}"))
     }
 }

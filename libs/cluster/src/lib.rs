@@ -42,7 +42,7 @@ pub use ax_coordination::UsageWatch;
 pub use ax_proto::cluster::{
     Assignment, BranchPosition, Cause, DrainRequest, GenerationEntry, GenerationState,
     IngestCheckpoint, IngestProgress, IngestRequest, KeptState, Member, Overtaken, PendingEmission,
-    Published, PurgeOrder, PurgeReceipt, PurgedContent, PurgedPath, RebuildProgress,
+    Published, PurgeOrder, PurgeReceipt, PurgeStart, PurgedContent, PurgedPath, RebuildProgress,
     RebuildRequest, Registration, RepositoryFacts, Role, Schema, Shape, StreamMark,
 };
 pub use ax_proto::connections::Connection;

@@ -84,6 +84,33 @@ impl<'a> Graph<'a> {
         Ok(self.node(commit)?.time)
     }
 
+    /// Returns the author time, in seconds since 1970, or zero if it is malformed.
+    pub fn author_time(&self, id: ObjectId) -> Result<i64> {
+        let commit = self.repo.find_commit(id).map_err(|_| HistoryError::Missing(id))?;
+        Ok(commit
+            .author()
+            .ok()
+            .and_then(|author| author.time().ok())
+            .map_or(0, |time| time.seconds))
+    }
+
+    /// Returns the blob at a path in a commit, if it is a file or a symbolic link.
+    pub fn blob_at(&self, commit: ObjectId, path: &[u8]) -> Result<Option<ObjectId>> {
+        Ok(self.file(self.root_tree(commit)?, path)?.map(|(_, id)| id))
+    }
+
+    /// Checks whether a shallow clone omits the parents of a commit, so that its changes are unknown.
+    pub fn lacks_parents(&self, commit: ObjectId) -> bool {
+        // Git also lists a root commit as shallow if the depth ends exactly there.
+        self.shallow.contains(&commit)
+            && self.repo.find_commit(commit).is_ok_and(|it| it.parent_ids().next().is_some())
+    }
+
+    /// Checks whether the repository is a shallow clone that lacks commits.
+    pub fn is_shallow(&self) -> bool {
+        self.shallow.iter().any(|commit| self.lacks_parents(*commit))
+    }
+
     /// Fails if the deadline has passed.
     pub fn check_deadline(&self) -> Result<()> {
         if Instant::now() < self.deadline { Ok(()) } else { Err(HistoryError::Timeout) }

@@ -14,6 +14,11 @@ pub fn hunks(old: &str, new: &str) -> Vec<DiffHunk> {
     groups.map(|group| with_context(group, &old, &new)).collect()
 }
 
+/// Returns the numbers of the added lines, starting at 1.
+pub fn added_lines(old: &[u8], new: &[u8]) -> impl Iterator<Item = u32> + use<> {
+    edits(old, new).into_iter().flat_map(|hunk| hunk.after).map(|index| index + 1)
+}
+
 /// Returns the changed line ranges, using git's default algorithm and indent heuristic.
 pub(crate) fn edits(old: &[u8], new: &[u8]) -> Vec<Hunk> {
     diff(&InternedInput::new(old, new)).hunks().collect()

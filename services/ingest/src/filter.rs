@@ -88,13 +88,6 @@ impl Filter {
     pub(crate) fn require_ready(&self) -> Result<(), CodedError> {
         self.plugins.as_ref().map_or(Ok(()), |it| it.require_ready())
     }
-
-    /// Filters a single text. Blocking.
-    pub fn apply_to(&self, repo: &str, path: &str, text: Bytes) -> Result<Filtered, CodedError> {
-        let Some(filter) = &self.plugins else { return Ok(Ok(text)) };
-        let mut outcomes = filter.apply(repo, vec![(path.to_owned(), text)])?;
-        Ok(outcomes.pop().unwrap_or(Err(SkipReason::FilterFailed)))
-    }
 }
 
 /// Checks whether a repository's content passed through installed filters, ignoring filters that an

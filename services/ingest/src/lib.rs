@@ -11,6 +11,7 @@ mod checkpoint;
 pub mod cluster;
 mod config;
 pub mod connections;
+mod content;
 mod emit;
 mod error;
 mod filter;

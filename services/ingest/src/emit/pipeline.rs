@@ -231,11 +231,13 @@ fn read(
         as_of: job.as_of,
         old_limits: job.old_limits,
         unreadable: &job.unreadable,
-        purged: &job.purged,
         inline_limit_bytes: job.config.inline_limit_bytes,
         put_blob: &put_blob,
-        repo: job.records.repo.as_str(),
-        filter: &job.config.filter,
+        policy: crate::content::Policy {
+            repo: job.records.repo.as_str(),
+            filter: &job.config.filter,
+            purged_blobs: job.purged.clone(),
+        },
     };
     loop {
         let Ok(chunk) = paths.lock().recv() else { return Ok(()) };
@@ -255,7 +257,7 @@ fn groups(maker: &VersionMaker<'_>, chunk: Vec<PathChange>) -> Vec<(Vec<PathChan
     let mut groups: Vec<(Vec<PathChange>, usize)> = Vec::new();
     for change in chunk {
         let needed = maker.num_bytes_needed(change.path.as_ref(), &change.new);
-        match groups.last_mut().filter(|_| maker.filter.plugins.is_some()) {
+        match groups.last_mut().filter(|_| maker.policy.filter.plugins.is_some()) {
             Some((group, sum)) if sum.saturating_add(needed) <= GROUP_BYTES => {
                 group.push(change);
                 *sum += needed;

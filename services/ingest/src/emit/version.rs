@@ -1,9 +1,13 @@
 //! Builds the versions of a path: one for each distinct content across the branches.
 
 use super::contents::{Contents, Raw};
-use crate::{Filter, Filtered, IngestError, plan::Unreadable};
+use crate::{
+    Filtered, IngestError,
+    content::{Decoding, Policy, Unfiltered, Withheld},
+    plan::Unreadable,
+};
 use ax_ingest_git::{
-    SourceError, content,
+    SourceError,
     generated::is_generated,
     notebook,
     state::Limits,
@@ -41,16 +45,12 @@ pub struct VersionMaker<'a> {
     pub old_limits: Limits,
     /// Files that were unreadable in the old state.
     pub unreadable: &'a BTreeSet<Unreadable>,
-    /// Purged blobs, whose text is omitted.
-    pub purged: &'a BTreeSet<ObjectId>,
     /// Maximum inline text per change, in bytes.
     pub inline_limit_bytes: usize,
     /// Callback that stores texts that do not fit inline.
     pub put_blob: PutBlob<'a>,
-    /// Repository name.
-    pub repo: &'a str,
-    /// Content filters applied to every text.
-    pub filter: &'a Filter,
+    /// The purges and content filters.
+    pub policy: Policy<'a>,
 }
 
 impl VersionMaker<'_> {
@@ -86,7 +86,9 @@ impl VersionMaker<'_> {
         &self,
         paths: &mut [(BString, Vec<FileVersion>)],
     ) -> Result<(), IngestError> {
-        let Some(filter) = &self.filter.plugins else { return Ok(()) };
+        if self.policy.filter.plugins.is_none() {
+            return Ok(());
+        }
         let (mut files, mut contents) = (Vec::new(), Vec::new());
         for (path, versions) in paths {
             for content in versions.iter_mut().map(|it| &mut it.content) {
@@ -96,7 +98,7 @@ impl VersionMaker<'_> {
                 contents.push(content);
             }
         }
-        let outcomes = filter.apply(self.repo, files).map_err(IngestError::Filter)?;
+        let outcomes = self.policy.filter(files).map_err(IngestError::Filter)?;
         for (content, outcome) in contents.into_iter().zip(outcomes) {
             *content = outcome.map_or_else(Content::Skipped, Content::Inline);
         }
@@ -104,7 +106,7 @@ impl VersionMaker<'_> {
     }
 
     fn filtered(&self, path: &BStr, text: Bytes) -> Result<Filtered, IngestError> {
-        self.filter.apply_to(self.repo, &key_path(path), text).map_err(IngestError::Filter)
+        self.policy.filter_one(&key_path(path), text).map_err(IngestError::Filter)
     }
 
     /// Computes the weight that this path had in an old state.
@@ -116,28 +118,22 @@ impl VersionMaker<'_> {
                 continue;
             }
             match self.contents.read_up_to(path, &item, self.old_limits.max_file_bytes) {
-                Raw::Bytes { id, .. } if self.purged.contains(&id) => weight.num_skipped += 1,
-                Raw::Bytes { bytes, .. } => match content::classify(bytes, item.flags.encoding) {
-                    Ok(text) => match self.filtered(path, self.old_text(path, text))? {
-                        Ok(text) => weight.text_bytes += text.len() as u64,
-                        Err(_) => weight.num_skipped += 1,
-                    },
-                    Err(_) => weight.num_skipped += 1,
-                },
+                Raw::Bytes { id, bytes } => {
+                    let keeps_notebooks = !self.old_limits.converts_notebooks();
+                    let decoding = Decoding { charset: item.flags.encoding, keeps_notebooks };
+                    if let Ok(text) = self.policy.decode(path, (id, bytes), decoding)
+                        && let Ok(text) = self.filtered(path, text.bytes)?
+                    {
+                        weight.text_bytes += text.len() as u64;
+                    } else {
+                        weight.num_skipped += 1;
+                    }
+                }
                 Raw::Skipped { .. } => weight.num_skipped += 1,
                 Raw::Gone | Raw::Vanished => {}
             }
         }
         Ok(weight)
-    }
-
-    /// Converts a text by the rules of the old state.
-    fn old_text(&self, path: &BStr, text: content::Text) -> Bytes {
-        if self.old_limits.converts_notebooks() {
-            notebook::convert(path, text).0.bytes
-        } else {
-            text.bytes
-        }
     }
 
     fn version(
@@ -158,21 +154,15 @@ impl VersionMaker<'_> {
                 return Err(IngestError::Source(SourceError::Vanished { place, reason }));
             }
             Raw::Skipped { id, reason, num_bytes } => (id, num_bytes, Content::Skipped(reason), ""),
-            // Purges reuse `Filtered`, because older releases cannot open a segment with a new skip
-            // reason.
-            Raw::Bytes { id, bytes } if self.purged.contains(&id) => {
-                (id, bytes.len() as u64, Content::Skipped(SkipReason::Filtered), "")
-            }
             Raw::Bytes { id, bytes } => {
                 let num_bytes = bytes.len() as u64;
-                let classified = content::classify(bytes, item.flags.encoding).map(|text| {
-                    let (text, kernel) = notebook::convert(path, text);
-                    // An attribute overrides the kernel, unless it only marks the file as a notebook.
-                    if !kernel.is_empty() && matches!(language, "" | notebook::LANGUAGE) {
-                        language = kernel;
-                    }
-                    text
-                });
+                let decoding = Decoding { charset: item.flags.encoding, keeps_notebooks: false };
+                let classified = self.policy.decode(path, (id, bytes), decoding);
+                let kernel = classified.as_ref().map_or("", |text| text.notebook_language);
+                // An attribute overrides the kernel, unless it only marks the file as a notebook.
+                if !kernel.is_empty() && matches!(language, "" | notebook::LANGUAGE) {
+                    language = kernel;
+                }
                 generated |= !item.flags.handwritten
                     && classified.as_ref().is_ok_and(|text| is_generated(path, &text.bytes));
                 let (content, encoding) = self.place(path, classified, left)?;
@@ -197,12 +187,12 @@ impl VersionMaker<'_> {
     fn place(
         &self,
         path: &BStr,
-        classified: Result<content::Text, SkipReason>,
+        classified: Result<Unfiltered, Withheld>,
         left: &mut usize,
     ) -> Result<(Content, &'static str), IngestError> {
         let text = match classified {
             Ok(text) => text,
-            Err(reason) => return Ok((Content::Skipped(reason), "")),
+            Err(reason) => return Ok((Content::Skipped(reason.skip_reason()), "")),
         };
         if text.bytes.len() <= *left {
             *left -= text.bytes.len();

@@ -2,10 +2,14 @@
 //! diff shows no text that the file view would withhold.
 
 use super::{LOG_PAGE, PAGE_TIME, Reader, gone, lacks};
+use crate::content::{Shown, Text, redacted_additions};
 use ax_history::{Change, Entry};
-use ax_ingest_git::tree_diff::{git_path, key_path};
+use ax_ingest_git::{
+    source::head_commit,
+    tree_diff::{git_path, key_path},
+};
 use ax_model::CodedError;
-use ax_proto::search::{Commit, Diff, FileDiff, HistoryResponse};
+use ax_proto::search::{Commit, Diff, DiffHunk, FileDiff, HistoryResponse, OmissionReason};
 use gix::ObjectId;
 use std::time::Instant;
 
@@ -21,7 +25,7 @@ impl Reader<'_> {
         let commits = newer.iter().take(LOG_PAGE).map(with_id).collect();
         let path = git_path(self.request.path.trim_matches('/')).ok_or_else(gone)?;
         let changes = ax_history::changes(&self.graph, base, id, &path)?;
-        let (files, next) = self.page(&changes)?;
+        let (files, next) = self.page([base.unwrap_or(id), id], &changes)?;
         let diff = Diff {
             commit: Some(with_id(&id)),
             base: base.map(|id| id.to_string()).unwrap_or_default(),
@@ -50,14 +54,24 @@ impl Reader<'_> {
     }
 
     /// Returns the files of the requested page, and the cursor, which is the number of files so far.
-    fn page(&self, changes: &[Change]) -> Result<(Vec<FileDiff>, String), CodedError> {
+    fn page(
+        &self,
+        commits: [ObjectId; 2],
+        changes: &[Change],
+    ) -> Result<(Vec<FileDiff>, String), CodedError> {
         let after = &self.request.after;
         let start = if after.is_empty() { Ok(0) } else { after.parse::<usize>() };
         let start =
             start.map_err(|_| lacks("the cursor is invalid; start again at the first page"))?;
         let (began, mut files, mut num_bytes) = (Instant::now(), Vec::new(), 0);
+        let default_head = head_commit(self.repo);
         for change in changes.iter().skip(start).take(PAGE_FILES) {
-            let file = self.compare(change);
+            let is_excluded =
+                [&change.old, &change.new].into_iter().zip(commits).any(|(side, commit)| {
+                    side.as_ref().is_some_and(|it| self.is_excluded(default_head, commit, &it.path))
+                });
+            let file = FileDiff { is_excluded, ..self.compare(commits, change) };
+            num_bytes += size_of_val(&file.redacted[..]);
             num_bytes += lines(&file).map(String::len).sum::<usize>();
             files.push(file);
             if num_bytes >= PAGE_BYTES
@@ -71,7 +85,7 @@ impl Reader<'_> {
         Ok((files, if end < changes.len() { end.to_string() } else { String::new() }))
     }
 
-    fn compare(&self, change: &Change) -> FileDiff {
+    fn compare(&self, commits: [ObjectId; 2], change: &Change) -> FileDiff {
         let sides = [change.old.as_ref(), change.new.as_ref()];
         let [old_path, new_path] = sides.map(|side| side.map(path).unwrap_or_default());
         let mode = |entry: &Entry| format!("{:o}", entry.mode.value());
@@ -81,26 +95,43 @@ impl Reader<'_> {
         if old_id == new_id {
             return file;
         }
-        match sides.map(|side| side.map(|entry| self.entry_text(entry)).transpose()) {
-            [Err(error), _] | [_, Err(error)] => file.omitted = error.message,
-            [Ok(old), Ok(new)] if old == new => {
-                file.omitted = "only line endings, the encoding or hidden content changed".into();
-            }
-            [Ok(old), Ok(new)] => {
-                file.hunks = ax_history::hunks(&old.unwrap_or_default(), &new.unwrap_or_default());
-            }
+        let [old, new] =
+            [0, 1].map(|side| sides[side].map(|entry| self.shown(commits[side], entry)));
+        file.redacted =
+            new.as_ref().map(|new| redacted_additions(old.as_ref(), new)).unwrap_or_default();
+        match hunks(old.as_ref(), new.as_ref()) {
+            Ok(hunks) => file.hunks = hunks,
+            Err((reason, message)) => (file.omission, file.omitted) = (reason.into(), message),
         }
         let count = |sign: char| lines(&file).filter(|line| line.starts_with(sign)).count() as u64;
         FileDiff { num_added: count('+'), num_removed: count('-'), ..file }
     }
 
-    fn entry_text(&self, entry: &Entry) -> Result<String, CodedError> {
+    fn shown(&self, commit: ObjectId, entry: &Entry) -> Shown {
         if entry.mode.is_commit() {
-            return Ok(format!("Subproject commit {}\n", entry.id));
+            return Ok(Text::for_submodule(entry.id)).into();
         }
-        let bytes = self.texts.read(&path(entry), entry.id)?.text;
-        String::from_utf8(bytes.into()).map_err(|_| lacks("the file is an image"))
+        self.texts.shown(commit, &entry.path, entry.id)
     }
+}
+
+/// The reason why a file has no hunks, and its description.
+type Omission = (OmissionReason, String);
+
+fn hunks(old: Option<&Shown>, new: Option<&Shown>) -> Result<Vec<DiffHunk>, Omission> {
+    let (after, before) = (new.map(text).transpose()?, old.map(text).transpose()?);
+    if before != after {
+        return Ok(ax_history::hunks(before.unwrap_or_default(), after.unwrap_or_default()));
+    }
+    let is_hidden = old.zip(new).is_some_and(|(old, new)| old.hides_difference(new));
+    let reason = if is_hidden { OmissionReason::Redacted } else { OmissionReason::SameText };
+    Err((reason, "only line endings, the encoding or hidden content changed".into()))
+}
+
+fn text(version: &Shown) -> Result<&str, Omission> {
+    let text = version.content.as_ref().map_err(|why| (why.omission(), why.to_string()))?;
+    let text = str::from_utf8(&text.bytes).ok().filter(|_| !version.is_image);
+    text.ok_or_else(|| (OmissionReason::NotText, "the file is an image".into()))
 }
 
 fn path(entry: &Entry) -> String {

@@ -18,8 +18,18 @@ impl Reader<'_> {
         heads.retain(|(_, id)| self.repo.has_object(id));
         let head =
             ax_ingest_git::source::head_commit(self.repo).or(heads.first().map(|(_, id)| *id));
-        let mut reader =
-            CommitReader::new((self.repo, &self.graph), self.registration, filter, head)?;
+        // A monitor's message can be sent before the repository's record has the push.
+        let in_git = self.request.heads.iter().filter_map(|name| {
+            let id = super::reachable::ref_commit(self.repo, &format!("refs/heads/{name}"))?;
+            Some((name.clone(), id))
+        });
+        let current: Vec<Head> = in_git.chain(heads.clone()).collect();
+        let mut reader = CommitReader::new(
+            (self.repo, &self.graph),
+            self.registration,
+            filter,
+            (head, &current),
+        );
         let commits = if self.request.commit.is_empty() {
             let newest =
                 ax_history::newest_commits(&self.graph, &heads, self.request.limit as usize)?;
@@ -36,7 +46,7 @@ impl Reader<'_> {
         let mut scan = Scan::default();
         for (branches, id) in commits {
             let found = reader.header(id, branches).and_then(|header| {
-                let changes = reader.changes(id, Comparison::Effective)?;
+                let changes = reader.changes(id, &header.branches, Comparison::Effective)?;
                 let source = CommitSource {
                     repo: &repository.name,
                     facts,

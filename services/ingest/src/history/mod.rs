@@ -15,16 +15,15 @@ mod reachable;
 mod revision;
 mod scan;
 mod search;
-mod text;
 mod trend;
 
-pub(crate) use commit_reader::{CommitReader, Comparison, unlimited_graph};
+pub(crate) use commit_reader::{Changes, CommitReader, Comparison, unlimited_graph};
 pub(crate) use reachable::find_path;
 
-use crate::Filter;
+use crate::{Filter, content::ContentReader};
 use ax_history::{Graph, LogCursor};
 use ax_ingest_git::{
-    source::{GitRepo, Mirror, SourceLocation},
+    source::{GitRepo, Mirror, SourceLocation, head_commit},
     tree_diff::git_path,
 };
 use ax_model::{Code, CodedError, RepoName};
@@ -37,7 +36,6 @@ use std::{
     path::Path,
     time::{Duration, Instant},
 };
-use text::Texts;
 
 /// Time limit for a request. Query nodes wait for 10 seconds.
 const REQUEST_TIME: Duration = Duration::from_secs(8);
@@ -66,7 +64,8 @@ pub fn read(
     let repo = gaps::open_current(data_dir, registration)?;
     let deadline = Instant::now() + time_limit(request);
     let (repo, graph) = (&repo, Graph::new(&repo, deadline));
-    let texts = Texts::new(repo, registration, filter);
+    let content_graph = Graph::new(repo, deadline);
+    let texts = ContentReader::new((repo, &content_graph), registration, filter);
     let reader = Reader { repo, registration, graph, texts, request, deadline };
     let mut response = match request.part() {
         HistoryPart::Text => return reader.text(),
@@ -96,7 +95,7 @@ struct Reader<'a> {
     repo: &'a Repository,
     registration: &'a Registration,
     graph: Graph<'a>,
-    texts: Texts<'a>,
+    texts: ContentReader<'a>,
     request: &'a HistoryRequest,
     deadline: Instant,
 }
@@ -105,13 +104,29 @@ impl Reader<'_> {
     fn text(&self) -> Result<HistoryResponse, CodedError> {
         let HistoryRequest { commit, blob, path, .. } = self.request;
         let no_file = || ax_history::HistoryError::NoFile.into();
-        let in_commit =
-            self.commit(commit).and_then(|it| blob_at(self.repo, it, path).ok_or_else(no_file));
-        let blob = match self.object_id(blob) {
-            Some(blob) if in_commit != Ok(blob) => reachable::require_blob(self.repo, blob, path)?,
+        let with_blob =
+            |id| blob_at(self.repo, id, path).map(|blob| (id, blob)).ok_or_else(no_file);
+        let in_commit = self.commit(commit).and_then(with_blob);
+        let (commit, blob) = match self.object_id(blob) {
+            Some(blob) if !in_commit.as_ref().is_ok_and(|(_, found)| *found == blob) => {
+                (reachable::commit_with_blob(self.repo, blob, path)?, blob)
+            }
             _ => in_commit?,
         };
-        self.texts.read(path, blob)
+        let path = git_path(path).ok_or_else(gone)?;
+        let text = self.texts.shown(commit, &path, blob).content?;
+        Ok(HistoryResponse {
+            text: text.bytes,
+            blob: blob.to_string(),
+            notebook_language: text.notebook_language.to_owned(),
+            is_excluded: self.is_excluded(head_commit(self.repo), commit, &path),
+            ..Default::default()
+        })
+    }
+
+    /// Checks whether the path rules exclude a file of `commit`. Unreadable rules exclude every file.
+    fn is_excluded(&self, default_head: Option<ObjectId>, commit: ObjectId, path: &[u8]) -> bool {
+        !self.texts.selection(default_head, commit).is_ok_and(|rules| rules.has_file(path))
     }
 
     fn log(&self) -> Result<HistoryResponse, CodedError> {
@@ -129,7 +144,7 @@ impl Reader<'_> {
     fn blame(&self) -> Result<HistoryResponse, CodedError> {
         let (commit, path) = (self.commit(&self.request.commit)?, &self.request.path);
         let blob = blob_at(self.repo, commit, path).ok_or(ax_history::HistoryError::NoFile)?;
-        let text = self.texts.read(path, blob)?.text;
+        let text = self.texts.shown(commit, &git_path(path).ok_or_else(gone)?, blob).content?.bytes;
         let commits = ax_history::blame(&self.graph, commit, &git_path(path).ok_or_else(gone)?)?;
         // In UTF-16, git counts the second byte of the final line feed as one more line.
         let shown = String::from_utf8_lossy(&text).lines().count() as u64;

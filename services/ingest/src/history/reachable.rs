@@ -72,9 +72,9 @@ pub(super) fn is_in_history(
     Ok(find(repo, heads, WALK_TIME, |id| id == commit)?.is_some())
 }
 
-/// Fails unless a reachable commit has `blob` at `path`. The path matters, because filters and
+/// Returns a reachable commit that has `blob` at `path`. The path matters, because filters and
 /// purges match on paths.
-pub(super) fn require_blob(
+pub(super) fn commit_with_blob(
     repo: &Repository,
     blob: ObjectId,
     path: &str,
@@ -84,7 +84,7 @@ pub(super) fn require_blob(
     }
     let found =
         find(repo, tips(repo)?, WALK_TIME, |commit| blob_at(repo, commit, path) == Some(blob))?;
-    found.map(|_| blob).ok_or_else(gone)
+    found.ok_or_else(gone)
 }
 
 /// Finds a reachable commit that has a file or directory at one of `paths`.

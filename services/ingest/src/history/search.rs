@@ -1,7 +1,8 @@
 //! Searches the files of commits, for scans and trends. The repository's path rules, purges and
 //! content filters apply as they do to the index.
 
-use super::{Reader, lacks, text::Searchable};
+use super::{Reader, lacks};
+use crate::content::{Revision, Text, Withheld};
 use ax_engine::{FileSearch, SearchOptions, Stop, UnindexedFile, UnindexedHit};
 use ax_history::Entry;
 use ax_ingest_git::{
@@ -12,6 +13,7 @@ use ax_model::{CodedError, RepositoryFacts};
 use ax_proto::search::{HistorySearch, Repository};
 use ax_query::{Limits, Query, Select};
 use gix::ObjectId;
+use std::rc::Rc;
 
 /// The search of a request, with its parsed query.
 pub(super) struct ParsedSearch<'a> {
@@ -32,8 +34,10 @@ pub(super) struct Match {
 pub(super) struct Searcher<'a> {
     reader: &'a Reader<'a>,
     search: FileSearch<'a>,
-    /// The path rules for the commit that is being searched.
-    pub selection: PathSelection,
+    /// The commit that is being searched.
+    pub commit: ObjectId,
+    /// The path rules for that commit.
+    pub selection: Rc<PathSelection>,
     /// Number of files read so far.
     pub num_read: u64,
     /// Bytes of text in those files.
@@ -49,24 +53,18 @@ impl<'a> Reader<'a> {
         Ok(ParsedSearch { request, repository, query, stop: Stop::at(self.deadline) })
     }
 
-    /// Returns the path rules for `commit`. The default branch's ignore file applies too, so that a
-    /// file that is excluded today cannot be found in an earlier version.
+    /// Returns the path rules for `commit`.
     pub(super) fn selection(
         &self,
         repository: &Repository,
         commit: ObjectId,
-    ) -> Result<PathSelection, CodedError> {
+    ) -> Result<Rc<PathSelection>, CodedError> {
         let branches = &repository.branches;
         let default = branches.iter().find(|branch| branch.name == repository.default_branch);
         let indexed = default.and_then(|branch| self.object_id(&branch.commit));
         let today =
             indexed.filter(|id| self.repo.has_object(id)).or_else(|| head_commit(self.repo));
-        let mut trees = Vec::new();
-        for commit in today.into_iter().chain([commit]) {
-            trees.push(self.graph.root_tree(commit)?);
-        }
-        let rules = self.registration.paths.clone().unwrap_or_default();
-        PathSelection::new(self.repo, &rules, &trees).map_err(|error| lacks(&error.to_string()))
+        self.texts.selection(today, commit)
     }
 }
 
@@ -102,22 +100,27 @@ impl<'a> Searcher<'a> {
             FileSearch::new(&parsed.query, (&name, facts), parsed.engine_options(), &parsed.stop)
                 .map_err(|error| lacks(&error.to_string()))?;
         let selection = reader.selection(parsed.repository, commit)?;
-        Ok(Self { reader, search, selection, num_read: 0, num_bytes_read: 0 })
+        Ok(Self { reader, search, commit, selection, num_read: 0, num_bytes_read: 0 })
     }
 
     /// Searches a file or a symbolic link. Discard the result if the deadline has passed.
     pub fn search(&mut self, file: &Entry) -> Result<Option<Match>, CodedError> {
         let path = key_path(file.path.as_ref());
-        if !self.search.may_match(&path) || !self.selection.has_file(&file.path) {
+        if !self.search.may_match(&path) {
             return Ok(None);
         }
-        let Some(mut content) = self.reader.texts.searchable(&path, file.id)? else {
-            return Ok(None);
+        let revision =
+            Revision { commits: vec![self.commit], selections: vec![self.selection.clone()] };
+        let (num_bytes, text) = match self.reader.texts.searchable(&revision, file) {
+            Ok(text) => (text.bytes.len() as u64, text),
+            Err(Withheld::Excluded | Withheld::Purged) => return Ok(None),
+            Err(reason) => match reason.failure(&path) {
+                Some(error) => return Err(error),
+                None => (self.reader.texts.size(file.id), Text::default()), // only the path can match
+            },
         };
-        if file.mode.is_link() {
-            content = Searchable::default();
-        }
-        let Searchable { text, num_bytes, notebook_language, .. } = content;
+        let (num_bytes, Text { bytes: text, notebook_language, .. }) =
+            if file.mode.is_link() { Default::default() } else { (num_bytes, text) };
         self.num_read += 1;
         self.num_bytes_read += text.len() as u64;
         let file = UnindexedFile { path: &path, text: &text, num_bytes, notebook_language };

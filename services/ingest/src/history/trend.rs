@@ -36,6 +36,7 @@ impl Reader<'_> {
                 points.push(TrendPoint::default());
                 continue;
             };
+            counter.searcher.commit = commit;
             counter.searcher.selection = self.selection(parsed.repository, commit)?;
             let Totals { num_files, num_lines } =
                 ax_history::totals(&self.graph, commit, &mut counter)?;

@@ -1,10 +1,11 @@
 //! Finds the events of one push. All functions block.
 
 use super::{ActiveMonitors, Push, catalogue::ParsedMonitor, short_id};
-use crate::history::{CommitReader, Comparison, unlimited_graph};
+use crate::history::{Changes, CommitReader, Comparison, unlimited_graph};
 use ax_cluster::monitors::{Event, derive_id};
 use ax_engine::{CommitMatcher, CommitSource, SearchOptions, Stop, Trigrams};
 use ax_history::{Graph, MovedCommit};
+use ax_ingest_git::tree_diff::git_path;
 use ax_model::{CodedError, now_ms};
 use ax_proto::{
     changes::{CommitHeader, DiffPart},
@@ -42,7 +43,8 @@ fn check_commits(push: &Push, watches: &mut [Watch<'_>]) -> Result<(), CodedErro
     let repo = ax_ingest_git::source::thread_handle(&push.repo);
     let graph = unlimited_graph(&repo);
     let head = push.after.first().map(|(_, id)| *id);
-    let mut reader = CommitReader::new((&repo, &graph), &push.registration, &push.filter, head)?;
+    let mut reader =
+        CommitReader::new((&repo, &graph), &push.registration, &push.filter, (head, &push.after));
     if let Some((name, _)) = push.before.first().filter(|(_, id)| !repo.has_object(*id)) {
         let gap = format!("{name} was rewritten, and git no longer has its earlier commits");
         watches.iter_mut().for_each(|watch| watch.gap = Some(gap.clone()));
@@ -55,9 +57,12 @@ fn check_commits(push: &Push, watches: &mut [Watch<'_>]) -> Result<(), CodedErro
     }
     for (moved, is_dropped) in commits {
         let MovedCommit { id, before, after, .. } = moved;
-        let (branches, earlier) = if is_dropped { (before, Vec::new()) } else { (after, before) };
-        let (header, mut changes) =
-            (reader.header(id, branches)?, reader.changes(id, Comparison::Effective)?);
+        let (branches, mut earlier) =
+            if is_dropped { (before, Vec::new()) } else { (after, before) };
+        let mut changes = reader.changes(id, &branches, Comparison::Effective)?;
+        let header = reader.header(id, branches)?;
+        earlier.retain(|branch| was_checked(push, &reader, branch, &changes.parts));
+        let gap = gap(id, &changes, is_dropped).filter(|_| earlier.is_empty());
         if is_dropped {
             reverse(&mut changes.parts);
         }
@@ -65,9 +70,8 @@ fn check_commits(push: &Push, watches: &mut [Watch<'_>]) -> Result<(), CodedErro
         let commit =
             Commit { id: id.to_string(), header, earlier, parts: changes.parts, is_dropped };
         for watch in watches.iter_mut() {
-            if changes.is_incomplete && commit.earlier.is_empty() {
-                watch.gap =
-                    Some(format!("commit {id} is too large, or has files that cannot be read"));
+            if gap.is_some() {
+                watch.gap.clone_from(&gap);
             }
             if !watch.is_too_slow && watch.monitor.prefilter.may_match(&trigrams) {
                 watch.check(&commit);
@@ -75,6 +79,29 @@ fn check_commits(push: &Push, watches: &mut [Watch<'_>]) -> Result<(), CodedErro
         }
     }
     Ok(())
+}
+
+/// Checks whether monitors saw all files in `parts` when their commit was pushed to `branch`, whose
+/// ignore file may have excluded some. A repeated event is harmless, because it has the same ID.
+fn was_checked(push: &Push, reader: &CommitReader<'_>, branch: &str, parts: &[DiffPart]) -> bool {
+    let head = push.before.iter().skip(1).find(|(name, _)| name == branch);
+    let Some(Ok(selection)) = head.map(|(_, id)| reader.selection(*id)) else { return true };
+    let mut files = parts.iter().flat_map(|part| &part.files);
+    files.all(|file| git_path(&file.path).is_none_or(|path| selection.has_file(&path)))
+}
+
+/// Returns why some of a commit's changes cannot be checked.
+fn gap(id: ObjectId, changes: &Changes, is_dropped: bool) -> Option<String> {
+    let reason = if changes.is_incomplete {
+        "is too large, or has files that cannot be read"
+    } else if changes.is_shallow && !is_dropped {
+        "has unknown changes, because the shallow clone lacks its parent"
+    } else if changes.predates_purge && !is_dropped {
+        "changes a purged path, and is not dated after the purge"
+    } else {
+        return None;
+    };
+    Some(format!("commit {id} {reason}"))
 }
 
 /// Returns the commits that reached a branch, and with a true flag, those that a force push dropped

@@ -84,9 +84,13 @@ async fn purged_text_is_not_shown_as_removed_lines() {
     repo.write("moved", filler).write("b", "clean\n").write("c", "visible\n").commit("two");
     let mut fixture = Fixture::new(repo.path());
     assert_eq!(diffs(&fixture, &repo).matches("secret").count(), 4);
-    let paths = vec![PurgedPath { path: "keys".into(), blobs: Vec::new() }];
-    fixture.registration.purged =
-        Some(PurgedContent { paths, blobs: vec![id(&repo, "HEAD~:b")], at_ms: 1 });
+    let paths = vec![PurgedPath { path: "keys".into(), ..Default::default() }];
+    fixture.registration.purged = Some(PurgedContent {
+        paths,
+        blobs: vec![id(&repo, "HEAD~:b")],
+        at_ms: ax_model::now_ms(),
+        starts: Vec::new(),
+    });
     let shown = diffs(&fixture, &repo);
     assert!(!shown.contains("secret") && shown.contains("+visible"), "{shown}");
 }

@@ -14,7 +14,7 @@ use ax_proto::{
 use std::sync::Arc;
 
 /// Builds a search of `HEAD~`, with `HEAD` as the indexed commit.
-fn request(repo: &Repo, query: &str, limit: u32) -> HistoryRequest {
+pub fn request(repo: &Repo, query: &str, limit: u32) -> HistoryRequest {
     let branches = vec![Branch { name: "main".into(), commit: id(repo, "HEAD") }];
     let search = HistorySearch {
         query: query.into(),
@@ -32,7 +32,7 @@ fn scan(fixture: &Fixture, request: HistoryRequest) -> (Scan, String) {
 }
 
 /// Returns the matching paths, and checks that the trend counts the same files.
-fn paths(fixture: &Fixture, repo: &Repo, query: &str) -> Vec<String> {
+pub fn paths(fixture: &Fixture, repo: &Repo, query: &str) -> Vec<String> {
     let (scan, _) = scan(fixture, request(repo, query, 100));
     let trend = read(fixture, HistoryPart::Trend, request(repo, query, 0)).unwrap().trend.unwrap();
     assert_eq!(trend.points[0].num_files, scan.files.len() as u64, "{query}");
@@ -56,9 +56,14 @@ async fn excluded_purged_and_redacted_text_is_not_found() {
     fixture.registration.paths =
         Some(PathRules { exclude: vec!["glob".into()], ..Default::default() });
     assert_eq!(paths(&fixture, &repo, "secret"), ["by-blob", "keys/a", "z"]);
-    let purged_paths = vec![PurgedPath { path: "keys".into(), blobs: Vec::new() }];
+    let purged_paths = vec![PurgedPath { path: "keys".into(), ..Default::default() }];
     let blobs = vec![id(&repo, "HEAD~:by-blob")];
-    fixture.registration.purged = Some(PurgedContent { paths: purged_paths, blobs, at_ms: 1 });
+    fixture.registration.purged = Some(PurgedContent {
+        paths: purged_paths,
+        blobs,
+        at_ms: ax_model::now_ms(),
+        starts: Vec::new(),
+    });
     assert_eq!(paths(&fixture, &repo, "secret"), ["z"]);
     fixture.config.filter.plugins = Some(Arc::new(Redact));
     assert_eq!(paths(&fixture, &repo, "secret"), [""; 0]);

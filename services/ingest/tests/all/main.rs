@@ -7,6 +7,7 @@ mod backpressure;
 mod blobs;
 mod branches;
 mod cluster;
+mod content;
 mod emptied;
 mod facts;
 mod faults;

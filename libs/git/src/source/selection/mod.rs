@@ -48,11 +48,15 @@ pub(super) struct Patterns {
 impl Patterns {
     /// Parses the contents of an ignore file.
     pub(super) fn parse(origin: &str, bytes: &[u8]) -> Self {
-        // Windows PowerShell's `>` writes UTF-16. Other files are used as they are, because a
-        // carriage return can be part of a pattern, as in macOS's `Icon\r`.
+        // Windows PowerShell's `>` writes UTF-16.
         let is_utf16 = matches!(bytes, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
         let decoded = if is_utf16 { decode_saved_text(bytes.to_vec()).ok() } else { None };
         let bytes = decoded.as_ref().map_or(bytes, |text| text.as_bytes());
+        // In a file with line feeds, a carriage return can be part of a pattern, as in macOS's
+        // `Icon\r`. A final line feed does not count, because many tools append one.
+        let converted = (!bytes.trim_ascii_end().contains(&b'\n') && !bytes.ends_with(b"\r\r\n"))
+            .then(|| bytes.replace("\r", "\n"));
+        let bytes = converted.as_deref().unwrap_or(bytes);
         let patterns = gix::ignore::parse(bytes, false).map(|(pattern, _, _)| pattern).collect();
         Self { origin: origin.to_owned(), patterns }
     }
@@ -168,6 +172,19 @@ mod tests {
             assert_eq!(own.verdict("é.pem".as_bytes(), false), excluded(".axignore: é.pem"));
             assert_eq!(own.verdict(b"build", true), excluded(".axignore: build/"));
             assert_eq!(own.verdict(b"a.rs", false), None);
+        }
+    }
+
+    #[test]
+    fn carriage_returns_end_lines_only_in_a_file_without_line_feeds() {
+        let excludes = |text: &str, path: &str| {
+            Patterns::parse(IGNORE_FILE, text.as_bytes()).verdict(path.as_bytes(), false).is_some()
+        };
+        for text in ["# keys\ra\rb\r", "a\rb", "a\rb\n"] {
+            assert!(excludes(text, "a") && excludes(text, "b"), "{text:?}");
+        }
+        for text in ["Icon\r\r\n", "Icon\r\r\nb\n"] {
+            assert!(excludes(text, "Icon\r") && !excludes(text, "Icon"), "{text:?}");
         }
     }
 

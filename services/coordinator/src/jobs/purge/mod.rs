@@ -108,6 +108,7 @@ impl Run<'_> {
     }
 
     async fn erase(&mut self, open: &OpenLog) -> Result<(), CodedError> {
+        self.target.start = self.start().await?;
         self.withhold().await?;
         // Scanning segments is slow, so the currently searchable content was withheld first.
         if self.learn_from_segments().await? {

@@ -4,9 +4,12 @@
 use super::{Run, waiter::Waiter};
 use crate::jobs::Jobs;
 use ax_cluster::{
-    IngestCheckpoint, IngestProgress, PurgedContent, Registration, Role, jobs::Purge,
+    IngestCheckpoint, IngestProgress, PurgeStart, PurgedContent, Registration, Role, jobs::Purge,
 };
 use ax_model::{Code, CodedError, now_ms};
+
+/// Limits the size of a registration.
+const MAX_HEADS: usize = 64;
 
 /// Rejects a purge that would be undone, or that ingest could not perform. Returns the previously
 /// purged content.
@@ -30,6 +33,14 @@ pub(super) async fn check(
 }
 
 impl Run<'_> {
+    /// Returns the current time and the repository's indexed commits.
+    pub(super) async fn start(&self) -> Result<PurgeStart, CodedError> {
+        let stored = self.jobs.cluster().get::<IngestCheckpoint>(&self.wanted.repository).await?;
+        let commits = stored.into_iter().flat_map(|it| it.value.branches).map(|it| it.commit);
+        let heads = commits.filter(|commit| !commit.is_empty()).take(MAX_HEADS).collect();
+        Ok(PurgeStart { at_ms: now_ms(), heads })
+    }
+
     /// Withholds the content, and waits until it is gone from the latest record of every file that
     /// ingest tracks.
     pub(super) async fn withhold(&mut self) -> Result<(), CodedError> {

@@ -1,8 +1,13 @@
 //! Determines which file versions a purge erases. This module does no I/O.
 
-use ax_cluster::{MAX_PURGED, PurgedContent, PurgedPath, is_within, jobs::Purge, purged_blobs};
+use ax_cluster::{
+    MAX_PURGED, PurgeStart, PurgedContent, PurgedPath, is_within, jobs::Purge, purged_blobs,
+};
 use ax_model::{BlobId, Code, CodedError, DocKey, RepoName};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// Number of purges whose heads a registration retains. For older ones, only commit dates decide.
+const MAX_STARTS: usize = 16;
 
 /// The content to erase.
 #[derive(Debug, Clone)]
@@ -16,6 +21,8 @@ pub(super) struct Target {
     /// A version at a purged path matches only if its `as_of` is below this. Later versions were
     /// pushed after the purge began.
     pub before: u32,
+    /// The same boundary for the versions that ingest reads from git.
+    pub start: PurgeStart,
     /// Once set, no more blobs are added. Ingest would not withhold them, so a live segment could
     /// retain them indefinitely.
     pub is_final: bool,
@@ -32,9 +39,10 @@ impl Target {
             found: wanted.paths.iter().map(|path| (path.clone(), BTreeSet::new())).collect(),
             blobs: wanted.blobs.iter().cloned().collect(),
             before: u32::MAX,
+            start: PurgeStart::default(),
             is_final: false,
         };
-        for PurgedPath { path, blobs } in earlier.iter().flat_map(|earlier| &earlier.paths) {
+        for PurgedPath { path, blobs, .. } in earlier.iter().flat_map(|earlier| &earlier.paths) {
             blobs.iter().try_for_each(|blob| target.learn(path, blob))?;
         }
         Ok(target)
@@ -54,12 +62,21 @@ impl Target {
 
     /// Adds the paths and blobs to the purged content of a registration.
     pub fn add_to(&self, mut purged: PurgedContent) -> Result<PurgedContent, CodedError> {
-        let mut paths = self.found.clone();
-        for PurgedPath { path, blobs } in purged.paths {
-            paths.entry(path).or_default().extend(blobs);
+        let own = self.found.clone().into_iter();
+        let mut paths: BTreeMap<_, _> =
+            own.map(|(path, blobs)| (path, (self.start.at_ms, blobs))).collect();
+        for PurgedPath { path, blobs, at_ms } in purged.paths {
+            let (latest_ms, all) = paths.entry(path).or_default();
+            *latest_ms = (*latest_ms).max(if at_ms == 0 { purged.at_ms } else { at_ms });
+            all.extend(blobs);
         }
-        let entry = |(path, blobs)| PurgedPath { path, blobs: Vec::from_iter(blobs) };
+        let entry =
+            |(path, (at_ms, blobs))| PurgedPath { path, blobs: Vec::from_iter(blobs), at_ms };
         purged.paths = paths.into_iter().map(entry).collect();
+        purged.starts.push(self.start.clone());
+        purged.starts.dedup();
+        purged.starts.retain(|start| purged.paths.iter().any(|path| path.at_ms == start.at_ms));
+        purged.starts.drain(..purged.starts.len().saturating_sub(MAX_STARTS));
         purged.blobs.extend(self.wanted.blobs.iter().cloned());
         purged.blobs.sort();
         purged.blobs.dedup();
@@ -117,6 +134,19 @@ mod tests {
         assert!(!target.matches("keys/a", &clean, 7) && !target.matches("other", &clean, 6));
         assert!(target.matches("other", &secret, 9));
         assert!(target.is_of_repository(b"api\0x") && !target.is_of_repository(b"api2\0x"));
+    }
+
+    #[test]
+    fn purge_moves_the_time_of_only_its_own_paths() {
+        let paths = vec![PurgedPath { path: "a".into(), ..Default::default() }];
+        let mut purged = PurgedContent { paths, at_ms: 10, ..Default::default() };
+        for (path, at_ms) in [("b", 20), ("c", 30), ("b", 40), ("b", 40)] {
+            let start = PurgeStart { at_ms, heads: Vec::new() };
+            let target = Target { start, ..for_path(path, None) };
+            purged = PurgedContent { at_ms, ..target.add_to(purged).unwrap() };
+        }
+        assert_eq!(Vec::from_iter(purged.paths.iter().map(|it| it.at_ms)), [10, 40, 30]);
+        assert_eq!(Vec::from_iter(purged.starts.iter().map(|it| it.at_ms)), [30, 40]);
     }
 
     #[test]

@@ -127,6 +127,7 @@ impl HistoryIndex {
             num_waiting: self.backlog.commits.iter().flatten().map(|list| list.len() as u64).sum(),
             num_incomplete: self.backlog.state.num_incomplete,
             failure,
+            is_shallow: turn.is_shallow,
         });
         Ok(Saved(Some((revision, turn.stored))))
     }

@@ -41,16 +41,19 @@ impl Slice {
     pub fn run(mut self, backlog: &mut Backlog) -> Result<(), Failure> {
         let repo = open(&self.config, &self.registration).map_err(Failure::History)?;
         let (graph, heads) = (unlimited_graph(&repo), parsed(&backlog.state.heads));
+        let head = heads.first().map(|(_, id)| *id);
+        let mut reader = CommitReader::new(
+            (&repo, &graph),
+            &self.registration,
+            &self.config.filter,
+            (head, &heads),
+        );
         let mut commits = match backlog.commits.pop().flatten() {
             Some(commits) => commits,
             None => backlog
-                .list_newest_pass(&graph, self.registration.history_depth)
+                .list_newest_pass(&graph, &reader, self.registration.history_depth)
                 .map_err(Failure::History)?,
         };
-        let head = heads.first().map(|(_, id)| *id);
-        let mut reader =
-            CommitReader::new((&repo, &graph), &self.registration, &self.config.filter, head)
-                .map_err(Failure::History)?;
         let mut pass = backlog.state.passes.pop().unwrap_or_default();
         let (began, mut num_bytes) = (Instant::now(), 0);
         while began.elapsed() < SLICE_TIME
@@ -62,8 +65,9 @@ impl Slice {
             let mut documents = Vec::new();
             if !commit.after.is_empty() {
                 let header = reader.header(commit.id, commit.after).map_err(Failure::History)?;
-                let changes =
-                    reader.changes(commit.id, Comparison::LikeGit).map_err(Failure::History)?;
+                let changes = reader
+                    .changes(commit.id, &header.branches, Comparison::LikeGit)
+                    .map_err(Failure::History)?;
                 backlog.state.num_incomplete +=
                     u64::from(changes.is_incomplete && commit.before.is_empty());
                 documents.push(header.encode_to_vec());
@@ -117,11 +121,23 @@ impl Backlog {
     fn list_newest_pass(
         &mut self,
         graph: &Graph<'_>,
+        reader: &CommitReader<'_>,
         depth: u32,
     ) -> Result<Vec<MovedCommit>, CodedError> {
         let HistoryCheckpoint { heads, since, earlier_since, passes, .. } = &mut self.state;
         let pass = passes.last().cloned().unwrap_or_default();
-        let mut commits = moved_commits(graph, &parsed(&pass.heads), &parsed(heads))?;
+        let (mut before, after) = (parsed(&pass.heads), parsed(heads));
+        // If a branch's ignore file has changed, treat it as renamed, so that its own commits are
+        // emitted again. The default branch's file is part of the stamp instead.
+        for (name, old) in before.iter_mut().skip(1) {
+            let ignore_files =
+                |id| reader.selection(id).ok().map(|it| it.ignore_file_ids().to_vec());
+            let moved = after.iter().find(|head| head.0 == *name && head.1 != *old);
+            if moved.is_some_and(|(_, new)| ignore_files(*old) != ignore_files(*new)) {
+                name.push('~');
+            }
+        }
+        let mut commits = moved_commits(graph, &before, &after)?;
         // A commit with a future date must not move the limit beyond the next push.
         let num_past = commits.partition_point(|commit| commit.time <= ax_model::now_ms() / 1000);
         let oldest = num_past.checked_sub(depth as usize).and_then(|place| commits.get(place));

@@ -6,8 +6,9 @@ use super::{
 };
 use crate::{
     Control, Deps, IngestConfig, IngestError, Progress, checkpoint,
+    content::ContentReader,
     emit::{Appender, RecordMaker},
-    history::{self, CommitReader, unlimited_graph},
+    history::{self, unlimited_graph},
     ports::StoredCheckpoint,
     sync::takeover::Takeover,
     watermarks::Watermarks,
@@ -31,6 +32,16 @@ pub(super) struct Turn<'a> {
     records: RecordMaker,
     pub stored: StoredCheckpoint,
     pub backlog: Backlog,
+    /// Whether the repository is a shallow clone. It is known once the turn has run.
+    pub is_shallow: bool,
+}
+
+/// The state of the settings and of git at the start of a turn.
+struct Inspection {
+    stamp: u64,
+    /// Whether git still has all earlier heads.
+    has_old_heads: bool,
+    is_shallow: bool,
 }
 
 impl<'a> Turn<'a> {
@@ -69,15 +80,27 @@ impl<'a> Turn<'a> {
             takeover: takeover.number,
             traceparents: control.traceparents(),
         };
-        Ok(Some(Self { deps, config, control, registration, takeover, records, stored, backlog }))
+        Ok(Some(Self {
+            deps,
+            config,
+            control,
+            registration,
+            takeover,
+            records,
+            stored,
+            backlog,
+            is_shallow: false,
+        }))
     }
 
     pub async fn run(&mut self, scope: Scope) -> Result<(), Failure> {
         let (config, registration, checkpoint) =
             (self.config.clone(), self.registration.clone(), self.stored.value.clone());
-        let (stamp, has_old_heads) = blocking(move || inspect(&config, &registration, &checkpoint))
-            .await?
-            .map_err(Failure::History)?;
+        let Inspection { stamp, has_old_heads, is_shallow } =
+            blocking(move || inspect(&config, &registration, &checkpoint))
+                .await?
+                .map_err(Failure::History)?;
+        self.is_shallow = is_shallow;
         let state = &self.backlog.state;
         if stamp != state.stamp || !has_old_heads || state.passes.len() >= MAX_PASSES {
             self.start_over(stamp).await?;
@@ -185,32 +208,39 @@ impl<'a> Turn<'a> {
     }
 }
 
-/// Returns the stamp of the current settings, and whether git still has all earlier heads. Blocking.
+/// Computes the stamp of the current settings, and checks the repository. Blocking.
 fn inspect(
     config: &IngestConfig,
     registration: &Registration,
     checkpoint: &IngestCheckpoint,
-) -> Result<(u64, bool), CodedError> {
+) -> Result<Inspection, CodedError> {
     // The files are rewritten whenever the stream may have lost records, which also affects commits.
     let mut settings =
         [checkpoint.rewritten, registration.history_depth].map(u32::to_le_bytes).concat();
     if registration.history_depth == 0 {
-        return Ok((ContentHash::of(&settings).stamp(), true));
+        let stamp = ContentHash::of(&settings).stamp();
+        return Ok(Inspection { stamp, has_old_heads: true, is_shallow: false });
     }
     let repo = open(config, registration)?;
     let (graph, head) =
         (unlimited_graph(&repo), parsed(&checkpoint::heads(checkpoint)).first().map(|(_, id)| *id));
-    let reader = CommitReader::new((&repo, &graph), registration, &config.filter, head)?;
+    let reader = ContentReader::new((&repo, &graph), registration, &config.filter);
+    let selection = head.map(|head| reader.selection(None, head)).transpose()?;
+    let ignore_files = selection.iter().flat_map(|selection| selection.ignore_file_ids());
     let shallow = repo.shallow_commits().ok().flatten();
-    let ids = shallow.iter().flat_map(|ids| ids.iter()).chain(reader.selection.ignore_file_ids());
+    let ids = shallow.iter().flat_map(|ids| ids.iter()).chain(ignore_files);
     settings.extend(ids.flat_map(|id| id.as_slice()));
     settings.extend(checkpoint.spread.to_le_bytes());
     settings.extend(checkpoint.limits.unwrap_or_default().encode_to_vec());
     settings.extend(registration.paths.clone().unwrap_or_default().encode_to_vec());
+    // Older releases indexed these repositories by other rules, so their stamps must differ.
+    let is_shallow = graph.is_shallow();
+    settings.extend((is_shallow || registration.purged.is_some()).then_some(1));
     let state = checkpoint.history.clone().unwrap_or_default();
     let mut heads =
         state.passes.iter().flat_map(|pass| parsed(&pass.heads)).chain(parsed(&state.heads));
-    Ok((ContentHash::of(&settings).stamp(), heads.all(|(_, id)| repo.has_object(id))))
+    let has_old_heads = heads.all(|(_, id)| repo.has_object(id));
+    Ok(Inspection { stamp: ContentHash::of(&settings).stamp(), has_old_heads, is_shallow })
 }
 
 pub(super) fn open(

@@ -77,6 +77,19 @@ impl Repo {
         self
     }
 
+    /// Commits with an author and a committer time, in seconds since 1970.
+    pub fn commit_at(&self, [authored, committed]: [i64; 2]) -> &Self {
+        let dates =
+            format!("GIT_AUTHOR_DATE='{authored} +0000' GIT_COMMITTER_DATE='{committed} +0000'");
+        self.git(&["add", "-A", "-f"]);
+        self.git(&[
+            "-c",
+            &format!("alias.dated=!{dates} git commit -q --allow-empty -m dated"),
+            "dated",
+        ]);
+        self
+    }
+
     pub fn blob(&self, id: &str) -> Vec<u8> {
         let read = || git_in(self.path(), &["cat-file", "blob", id]);
         self.blobs.lock().unwrap().entry(id.to_owned()).or_insert_with(read).clone()

@@ -1,0 +1,111 @@
+//! Decides whether a version at a purged path is from before the purge.
+//!
+//! A purge lists only the blobs that were indexed. Any other version is withheld unless the commit
+//! that put it at the path is **later**: it was both authored and committed after the purge began,
+//! and was not on an indexed branch at that time.
+//!
+//! The branches alone are not enough, because a rewrite or the push of a stale clone brings old
+//! versions back in unknown commits, and older releases did not record them. Dates alone are not
+//! enough, because a clock can be ahead.
+
+use ax_history::{Graph, HistoryError};
+use ax_ingest_git::tree_diff::key_path;
+use ax_proto::cluster::PurgedContent;
+use gix::{ObjectId, bstr::ByteSlice};
+use std::{
+    cell::RefCell,
+    collections::{HashMap, HashSet, VecDeque, hash_map::Entry},
+};
+
+/// The search for commits with wrong dates ends after this many commits with plausible ones.
+const MAX_PLAUSIBLE_COMMITS: usize = 1000;
+/// A date that is this far in the future says nothing about the age of a commit.
+const MAX_CLOCK_SKEW_MS: i64 = 86_400_000;
+
+type Result<T> = std::result::Result<T, HistoryError>;
+
+pub(super) struct PurgedPaths<'a> {
+    graph: &'a Graph<'a>,
+    purged: Option<&'a PurgedContent>,
+    /// The newest commits that were indexed when a purge began, by the time of the purge.
+    indexed: RefCell<HashMap<i64, HashSet<ObjectId>>>,
+}
+
+impl<'a> PurgedPaths<'a> {
+    pub fn new(graph: &'a Graph<'a>, purged: Option<&'a PurgedContent>) -> Self {
+        Self { graph, purged, indexed: RefCell::default() }
+    }
+
+    /// Checks whether to withhold `blob`, which is at `path` in one of `commits`.
+    pub fn withholds(&self, commits: &[ObjectId], path: &[u8], blob: ObjectId) -> Result<bool> {
+        let Some(at_ms) = self.purged_at_ms(path) else { return Ok(false) };
+        let (mut next, mut seen) = (commits.to_vec(), HashSet::new());
+        let mut is_found = false;
+        while let Some(commit) = next.pop() {
+            if !seen.insert(commit) || self.graph.blob_at(commit, path)? != Some(blob) {
+                continue;
+            }
+            if self.existed(commit, at_ms)? {
+                return Ok(true);
+            }
+            // A rebased commit has an old author date, which matters only for its own versions.
+            let parents = self.graph.parents(commit)?;
+            let has_blob = |id: &ObjectId| self.graph.blob_at(*id, path) == Ok(Some(blob));
+            if !parents.iter().any(has_blob) && !self.is_dated_later(commit, at_ms)? {
+                return Ok(true);
+            }
+            is_found = true;
+            next.extend(parents);
+        }
+        Ok(!is_found)
+    }
+
+    /// Checks whether a commit is later than the purge of `path`, or else than the last purge.
+    pub fn is_later_commit(&self, commit: ObjectId, path: &[u8]) -> Result<bool> {
+        let at_ms = self.purged_at_ms(path).or(self.purged.map(|purged| purged.at_ms)).unwrap_or(0);
+        Ok(!self.existed(commit, at_ms)? && self.is_dated_later(commit, at_ms)?)
+    }
+
+    fn purged_at_ms(&self, path: &[u8]) -> Option<i64> {
+        let (purged, path) = (self.purged?, key_path(path.as_bstr()));
+        let matching = purged.paths.iter().filter(|it| ax_cluster::is_within(&path, &it.path));
+        matching.map(|it| if it.at_ms == 0 { purged.at_ms } else { it.at_ms }).max()
+    }
+
+    fn is_dated_later(&self, commit: ObjectId, at_ms: i64) -> Result<bool> {
+        let authored_ms = self.graph.author_time(commit)?.saturating_mul(1000);
+        Ok(at_ms < authored_ms && authored_ms < ax_model::now_ms() + MAX_CLOCK_SKEW_MS)
+    }
+
+    /// Checks whether a commit is known to have existed when the purge at `at_ms` began.
+    fn existed(&self, commit: ObjectId, at_ms: i64) -> Result<bool> {
+        if self.graph.time(commit)?.saturating_mul(1000) <= at_ms {
+            return Ok(true);
+        }
+        Ok(match self.indexed.borrow_mut().entry(at_ms) {
+            Entry::Occupied(known) => known.get().contains(&commit),
+            Entry::Vacant(place) => place.insert(self.indexed_at(at_ms)?).contains(&commit),
+        })
+    }
+
+    fn indexed_at(&self, at_ms: i64) -> Result<HashSet<ObjectId>> {
+        let starts = self.purged.iter().flat_map(|purged| &purged.starts);
+        let heads = starts.filter(|start| start.at_ms <= at_ms).flat_map(|start| &start.heads);
+        let mut next = VecDeque::from_iter(crate::purged_blobs::parse_ids(heads));
+        let (mut found, mut num_plausible) = (HashSet::new(), 0);
+        while let Some(commit) = next.pop_front() {
+            if !found.insert(commit) {
+                continue;
+            }
+            let is_plausible = match self.graph.time(commit) {
+                Err(HistoryError::Missing(_)) => continue, // the history was rewritten
+                time => time?.saturating_mul(1000) <= at_ms,
+            };
+            num_plausible += usize::from(is_plausible);
+            if !is_plausible || num_plausible < MAX_PLAUSIBLE_COMMITS {
+                next.extend(self.graph.parents(commit)?);
+            }
+        }
+        Ok(found)
+    }
+}

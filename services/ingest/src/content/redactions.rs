@@ -1,0 +1,37 @@
+//! Locates the added lines that filters hide, so that a review can report a secret without seeing it.
+
+use super::Shown;
+use ax_proto::search::RedactedLines;
+use gix::bstr::ByteSlice;
+
+/// Compares the unfiltered texts, and returns the added lines that a filter redacted or withheld. If
+/// the old version has no text, all lines count as added.
+pub(crate) fn redacted_additions(old: Option<&Shown>, new: &Shown) -> Vec<RedactedLines> {
+    let visible: &[u8] = match &new.content {
+        Ok(text) if !text.is_redacted => return Vec::new(),
+        Ok(text) => &text.bytes,
+        Err(_) => &[],
+    };
+    let old = old.map_or(&[][..], |old| &old.unfiltered);
+    let mut added = ax_history::added_lines(old, &new.unfiltered).peekable();
+    let (mut found, mut end) = (Vec::<RedactedLines>::new(), 0);
+    for (line, text) in (1..).zip(new.unfiltered.lines_with_terminator()) {
+        // A filter preserves the length of a text, so both texts have the same offsets.
+        end += text.len();
+        if added.next_if_eq(&line).is_none() || visible.get(end - text.len()..end) == Some(text) {
+            continue;
+        }
+        let kind = ax_syntax::secrets::kind_in(&text.to_str_lossy()).unwrap_or_default();
+        match found.last_mut() {
+            Some(last)
+                if kind.is_empty()
+                    && last.secret_kind.is_empty()
+                    && last.line + last.num_lines == line =>
+            {
+                last.num_lines += 1;
+            }
+            _ => found.push(RedactedLines { line, num_lines: 1, secret_kind: kind.to_owned() }),
+        }
+    }
+    found
+}
