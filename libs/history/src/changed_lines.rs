@@ -1,40 +1,61 @@
 //! Extracts the added and removed lines of a file, in the form that the history index stores.
 
-use crate::hunks::diff;
+use crate::{
+    Graph,
+    graph::Result,
+    line_diff::{self, LineDiff},
+};
 use ax_proto::changes::FileChange;
 use gix::bstr::ByteSlice;
-use gix_imara_diff::InternedInput;
 use rustc_hash::FxHashMap;
 
 /// Compares two texts. Sets only the `text` and `runs` of the result.
 pub fn changed_lines(old: &[u8], new: &[u8]) -> FileChange {
     let mut lines = Lines::default();
-    lines.add(old, new, |_, _| true);
+    lines.add(line_diff::compare_small([old, new]), |_, _| true);
     lines.into()
 }
 
+/// Like [`changed_lines`], but stops at the deadline of `graph`.
+pub fn changed_lines_in_time(graph: &Graph<'_>, old: &[u8], new: &[u8]) -> Result<FileChange> {
+    let mut lines = Lines::default();
+    lines.add(graph.diff(old, new)?, |_, _| true);
+    Ok(lines.into())
+}
+
 /// Compares two blobs, but returns the lines of their `converted` texts, which have the same numbers.
-pub fn changed_converted_lines(blobs: [&[u8]; 2], converted: [&[u8]; 2]) -> FileChange {
+pub fn changed_converted_lines(
+    graph: &Graph<'_>,
+    blobs: [&[u8]; 2],
+    converted: [&[u8]; 2],
+) -> Result<FileChange> {
     let [old, new] = converted.map(|text| text.lines_with_terminator().collect::<Vec<_>>());
     let mut lines = Lines::default();
-    for &[first, num_lines, _] in changed_lines(blobs[0], blobs[1]).runs.as_chunks().0 {
+    for &[first, num_lines, _] in
+        changed_lines_in_time(graph, blobs[0], blobs[1])?.runs.as_chunks().0
+    {
         let side = if first % 2 == 1 { &old } else { &new };
         for start in (first..).step_by(2).take(num_lines as usize) {
             lines.push(start, side.get(start as usize / 2 - 1).copied().unwrap_or_default());
         }
     }
-    lines.into()
+    Ok(lines.into())
 }
 
 /// Returns the lines that a merge itself added or removed, for example to resolve a conflict or by
 /// discarding one side. `first` is the text in its first parent. `others` has the text in each other
 /// parent, and in that parent's merge base with the first.
-pub fn merge_lines(first: &[u8], others: &[[&[u8]; 2]], new: &[u8]) -> FileChange {
+pub fn merge_lines(
+    graph: &Graph<'_>,
+    first: &[u8],
+    others: &[[&[u8]; 2]],
+    new: &[u8],
+) -> Result<FileChange> {
     let (in_first, mut in_new) = (count_lines(first), count_lines(new));
     let in_others: Vec<_> = others.iter().map(|texts| texts.map(count_lines)).collect();
     let mut lines = Lines::default();
     for old in [first].into_iter().chain(others.iter().map(|[parent, _]| *parent)) {
-        lines.add(old, new, |is_removed, line| {
+        lines.add(graph.diff(old, new)?, |is_removed, line| {
             // Compute how often an automatic merge could have the line. If both sides added or
             // removed it, that may be one change or two.
             let count = |lines: &LineCounts<'_>| lines.get(line).copied().unwrap_or_default();
@@ -53,7 +74,7 @@ pub fn merge_lines(first: &[u8], others: &[[&[u8]; 2]], new: &[u8]) -> FileChang
             is_own
         });
     }
-    lines.into()
+    Ok(lines.into())
 }
 
 type LineCounts<'a> = FxHashMap<&'a [u8], i64>;
@@ -73,14 +94,10 @@ struct Lines {
 impl Lines {
     fn add<'a>(
         &mut self,
-        old: &'a [u8],
-        new: &'a [u8],
+        LineDiff { input, hunks }: LineDiff<'a>,
         mut is_wanted: impl FnMut(bool, &'a [u8]) -> bool,
     ) {
-        // Rejected: skipping the equal text at both ends. It is faster, but how often a line occurs
-        // in the whole file decides which of several equally short diffs git reports.
-        let input = InternedInput::new(old, new);
-        for hunk in diff(&input).hunks() {
+        for hunk in hunks {
             for (is_removed, tokens, range) in
                 [(true, &input.before, hunk.before), (false, &input.after, hunk.after)]
             {

@@ -1,10 +1,14 @@
 //! Reads commits, trees and blobs for one request.
 
+use crate::line_diff::{self, LineDiff};
 use ax_ingest_git::content;
 use ax_model::{Code, CodedError};
 use gix::{ObjectId, Repository, bstr::BString, objs::TreeRefIter, objs::tree::EntryMode};
 use rustc_hash::{FxHashMap, FxHashSet};
-use std::{cell::RefCell, time::Instant};
+use std::{
+    cell::{Cell, RefCell},
+    time::Instant,
+};
 
 /// Maximum size of a blob that is read.
 const MAX_BLOB_BYTES: u64 = 16 << 20;
@@ -49,6 +53,7 @@ pub struct Graph<'a> {
     pub(crate) shallow: FxHashSet<ObjectId>,
     /// Entries by tree and name. Neighbouring commits share most of their trees.
     entries: RefCell<FxHashMap<(ObjectId, BString), Found>>,
+    pub(crate) num_rename_steps: Cell<usize>,
 }
 
 /// The parts of a commit that a walk needs.
@@ -66,7 +71,13 @@ impl<'a> Graph<'a> {
     pub fn new(repo: &'a Repository, deadline: Instant) -> Self {
         let shallow = repo.shallow_commits().ok().flatten();
         let shallow = shallow.iter().flat_map(|commits| commits.iter().copied()).collect();
-        Self { repo, deadline, shallow, entries: RefCell::default() }
+        Self {
+            repo,
+            deadline,
+            shallow,
+            entries: RefCell::default(),
+            num_rename_steps: Cell::new(0),
+        }
     }
 
     /// Returns the parents of a commit. As in git, the oldest commits of a shallow clone have none.
@@ -114,6 +125,16 @@ impl<'a> Graph<'a> {
     /// Fails if the deadline has passed.
     pub fn check_deadline(&self) -> Result<()> {
         if Instant::now() < self.deadline { Ok(()) } else { Err(HistoryError::Timeout) }
+    }
+
+    /// Returns how many pieces of files rename detection has compared so far.
+    pub fn num_rename_steps(&self) -> usize {
+        self.num_rename_steps.get()
+    }
+
+    /// Compares two texts within the deadline.
+    pub(crate) fn diff<'t>(&self, old: &'t [u8], new: &'t [u8]) -> Result<LineDiff<'t>> {
+        line_diff::compare([old, new], || self.check_deadline())
     }
 
     pub(crate) fn node(&self, id: ObjectId) -> Result<Node> {

@@ -1,14 +1,15 @@
 //! Compares two texts line by line.
 
+use crate::line_diff::compare_small;
 use ax_proto::search::DiffHunk;
-use gix_imara_diff::{Algorithm, Diff, Hunk, InternedInput};
+use gix_imara_diff::Hunk;
 
 /// Number of unchanged lines around each change.
 const CONTEXT: u32 = 3;
 
 /// Returns the hunks of a unified diff.
 pub fn hunks(old: &str, new: &str) -> Vec<DiffHunk> {
-    let edits = edits(old.as_bytes(), new.as_bytes());
+    let edits = compare_small([old, new].map(str::as_bytes)).hunks;
     let [old, new] = [old, new].map(|text| text.split_inclusive('\n').collect::<Vec<_>>());
     let groups = edits.chunk_by(|a, b| b.before.start - a.before.end <= 2 * CONTEXT);
     groups.map(|group| with_context(group, &old, &new)).collect()
@@ -16,18 +17,7 @@ pub fn hunks(old: &str, new: &str) -> Vec<DiffHunk> {
 
 /// Returns the numbers of the added lines, starting at 1.
 pub fn added_lines(old: &[u8], new: &[u8]) -> impl Iterator<Item = u32> + use<> {
-    edits(old, new).into_iter().flat_map(|hunk| hunk.after).map(|index| index + 1)
-}
-
-/// Returns the changed line ranges, using git's default algorithm and indent heuristic.
-pub(crate) fn edits(old: &[u8], new: &[u8]) -> Vec<Hunk> {
-    diff(&InternedInput::new(old, new)).hunks().collect()
-}
-
-pub(crate) fn diff(input: &InternedInput<&[u8]>) -> Diff {
-    let mut diff = Diff::compute(Algorithm::Myers, input);
-    diff.postprocess_lines(input);
-    diff
+    compare_small([old, new]).hunks.into_iter().flat_map(|hunk| hunk.after).map(|index| index + 1)
 }
 
 fn with_context(group: &[Hunk], old: &[&str], new: &[&str]) -> DiffHunk {

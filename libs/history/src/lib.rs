@@ -13,6 +13,7 @@ mod delta_cache;
 mod divergence;
 mod graph;
 mod hunks;
+mod line_diff;
 mod log;
 mod merge_changes;
 mod renames;
@@ -21,7 +22,9 @@ mod totals;
 
 pub use blame::blame;
 pub use branch_moves::{Head, MovedCommit, moved_commits, newest_commits};
-pub use changed_lines::{changed_converted_lines, changed_lines, merge_lines};
+pub use changed_lines::{
+    changed_converted_lines, changed_lines, changed_lines_in_time, merge_lines,
+};
 pub use changes::{Change, Entry, changes, compare_trees};
 pub use commits::{Describer, subject};
 pub use delta_cache::add_delta_cache;

@@ -1,12 +1,21 @@
 //! Detects renames by git's rule: a deleted and an added file are paired if at least half of the
 //! larger one is in both. The most similar files are paired first.
+//!
+//! As in git, the cheap cases come first: identical files, and then files that keep their name. A
+//! file that is not paired within the limits stays a deletion and an addition, with all its lines.
 
 use crate::{Change, Entry, Graph, HistoryError, changes::compare_trees, graph::Result};
+use ax_model::ContentHash;
 use gix::{ObjectId, bstr::ByteSlice};
+use quick_cache::sync::Cache;
 use rustc_hash::{FxBuildHasher, FxHashMap};
-use std::{cmp::Reverse, hash::BuildHasher};
+use std::{
+    cmp::Reverse,
+    hash::BuildHasher,
+    sync::{Arc, LazyLock},
+};
 
-/// Above this number of pairs, only identical files are paired, as with git's `diff.renameLimit`.
+/// Above this number of pairs, files with new names must be identical, as with git's `diff.renameLimit`.
 const MAX_PAIRS: usize = 1000 * 1000;
 /// Above this total size of the candidates, only identical files are paired.
 const MAX_TOTAL_BYTES: u64 = 128 << 20;
@@ -14,6 +23,19 @@ const MAX_TOTAL_BYTES: u64 = 128 << 20;
 const CHUNK_BYTES: usize = 64;
 /// The similarity of identical files.
 const FULL_SCORE: usize = 10_000;
+/// The similarity at which files with the same name are paired without looking for a better match.
+const SAME_NAME_SCORE: usize = FULL_SCORE * 3 / 4;
+/// Maximum number of chunk comparisons among files with new names.
+const MAX_STEPS: usize = 200_000_000;
+/// The result for at least this many candidates is cached, because each page of a diff needs it.
+const MIN_CACHED_FILES: usize = 100;
+
+static CACHE: LazyLock<Cache<ContentHash, Arc<[Pair]>>> = LazyLock::new(|| Cache::new(64));
+
+/// The positions of a deletion and an addition.
+type Pair = (usize, usize);
+/// Files, with the positions of their changes.
+type Candidates<'a> = Vec<(usize, &'a Entry)>;
 
 /// Returns the file in `old_tree` that was renamed to `path` in `new_tree`.
 pub(crate) fn source(
@@ -31,10 +53,8 @@ pub(crate) fn source(
 pub(crate) fn pair(graph: &Graph<'_>, mut changes: Vec<Change>) -> Result<Vec<Change>> {
     pair_identical(&mut changes, true);
     pair_identical(&mut changes, false);
-    for (deleted, added) in similar_pairs(graph, &changes)? {
-        if changes[added].old.is_none() {
-            changes[added].old = changes[deleted].old.take();
-        }
+    for &(deleted, added) in similar_pairs(graph, &changes)?.iter() {
+        changes[added].old = changes[deleted].old.take();
     }
     changes.retain(|change| change.old.is_some() || change.new.is_some());
     Ok(changes)
@@ -58,29 +78,127 @@ fn pair_identical(changes: &mut [Change], needs_same_name: bool) {
     }
 }
 
-/// Returns the positions of similar deletions and additions, best first.
-fn similar_pairs(graph: &Graph<'_>, changes: &[Change]) -> Result<Vec<(usize, usize)>> {
-    let (olds, news) = (regular_files(changes, deleted), regular_files(changes, added));
+/// Pairs deletions with similar additions.
+fn similar_pairs(graph: &Graph<'_>, changes: &[Change]) -> Result<Arc<[Pair]>> {
+    let (mut olds, mut news) = (regular_files(changes, deleted), regular_files(changes, added));
+    if olds.is_empty() || news.is_empty() {
+        return Ok(Arc::default());
+    }
+    let mut key = (olds.len() + news.len() >= MIN_CACHED_FILES).then(|| cache_key(&olds, &news));
+    if let Some(known) = key.as_ref().and_then(|key| CACHE.get(key)) {
+        return Ok(known);
+    }
+    let mut num_bytes = 0;
+    for (_, entry) in olds.iter().chain(&news) {
+        graph.check_deadline()?;
+        match graph.size(entry.id) {
+            Ok(size) => num_bytes += size,
+            Err(_) => key = None, // the blob may be restored
+        }
+        if num_bytes > MAX_TOTAL_BYTES {
+            return Ok(Arc::default());
+        }
+    }
+    let (mut pairs, mut is_paired) = (Vec::new(), vec![false; changes.len()]);
+    for find in [same_name_pairs, best_pairs] {
+        for (old, new) in find(graph, &olds, &news)? {
+            if !is_paired[old] && !is_paired[new] {
+                (is_paired[old], is_paired[new]) = (true, true);
+                pairs.push((old, new));
+            }
+        }
+        olds.retain(|(at, _)| !is_paired[*at]);
+        news.retain(|(at, _)| !is_paired[*at]);
+    }
+    let pairs = Arc::<[Pair]>::from(pairs);
+    if let Some(key) = key {
+        CACHE.insert(key, pairs.clone());
+    }
+    Ok(pairs)
+}
+
+fn cache_key(olds: &Candidates<'_>, news: &Candidates<'_>) -> ContentHash {
+    let mut bytes = olds.len().to_le_bytes().to_vec();
+    for (at, entry) in olds.iter().chain(news) {
+        bytes.extend([&at.to_le_bytes(), entry.id.as_bytes(), file_name(entry), b"/"].concat());
+    }
+    ContentHash::of(&bytes)
+}
+
+/// Returns the very similar files whose name occurs once on each side.
+fn same_name_pairs(
+    graph: &Graph<'_>,
+    olds: &Candidates<'_>,
+    news: &Candidates<'_>,
+) -> Result<Vec<Pair>> {
+    let mut by_name = FxHashMap::<_, [Candidates<'_>; 2]>::default();
+    for (side, files) in [olds, news].into_iter().enumerate() {
+        files
+            .iter()
+            .for_each(|file| by_name.entry(file_name(file.1)).or_default()[side].push(*file));
+    }
+    let mut pairs = Vec::new();
+    for (_, entry) in olds {
+        let [[old], [new]] = by_name[file_name(entry)].each_ref().map(Vec::as_slice) else {
+            continue;
+        };
+        let (before, after) = (Chunks::read(graph, old.1.id)?, Chunks::read(graph, new.1.id)?);
+        let shared =
+            before.by_hash.iter().filter_map(|(hash, n)| after.by_hash.get(hash).min(Some(n)));
+        graph.num_rename_steps.update(|sum| sum + before.by_hash.len());
+        if score(shared.sum(), [before.num_bytes, after.num_bytes]) >= SAME_NAME_SCORE {
+            pairs.push((old.0, new.0));
+        }
+    }
+    Ok(pairs)
+}
+
+/// Returns all similar files, best first. An index of the chunks avoids comparing unrelated files.
+fn best_pairs(
+    graph: &Graph<'_>,
+    olds: &Candidates<'_>,
+    news: &Candidates<'_>,
+) -> Result<Vec<Pair>> {
     if !(1..=MAX_PAIRS).contains(&(olds.len() * news.len())) {
         return Ok(Vec::new());
     }
-    let sizes = olds.iter().chain(&news).map(|(_, entry)| graph.size(entry.id).unwrap_or(0));
-    if sizes.sum::<u64>() > MAX_TOTAL_BYTES {
-        return Ok(Vec::new());
+    // Each entry has a chunk's hash, the number of an added file, and the chunk's bytes in that file.
+    let (mut index, mut sizes) = (Vec::new(), Vec::new());
+    for (number, (_, new)) in (0_u32..).zip(news) {
+        let chunks = Chunks::read(graph, new.id)?;
+        index.extend(chunks.by_hash.into_iter().map(|(hash, len)| (hash, number, len as u32)));
+        sizes.push(chunks.num_bytes);
     }
-    let new_chunks: Vec<_> =
-        news.iter().map(|(_, new)| Chunks::read(graph, new.id)).collect::<Result<_>>()?;
-    let mut pairs = Vec::new();
+    index.sort_unstable_by_key(|(hash, ..)| *hash);
+    let by_hash: FxHashMap<_, _> =
+        index.chunk_by(|a, b| a.0 == b.0).map(|files| (files[0].0, files)).collect();
+    let (mut pairs, mut num_steps) = (Vec::new(), 0);
     for (old_at, old) in olds {
-        let old_chunks = Chunks::read(graph, old.id)?;
-        for ((new_at, new), chunks) in news.iter().zip(&new_chunks) {
-            if let Some(score) = old_chunks.similarity(chunks) {
-                pairs.push((Reverse((score, file_name(old) == file_name(new))), old_at, *new_at));
+        let (chunks, mut shared) = (Chunks::read(graph, old.id)?, vec![0; news.len()]);
+        for (hash, old_len) in chunks.by_hash {
+            let files = by_hash.get(&hash).copied().unwrap_or_default();
+            files
+                .iter()
+                .for_each(|&(_, number, len)| shared[number as usize] += old_len.min(len as usize));
+            num_steps += 1 + files.len();
+        }
+        for (((new_at, new), size), shared) in news.iter().zip(&sizes).zip(shared) {
+            let score = score(shared, [chunks.num_bytes, *size]);
+            if score >= FULL_SCORE / 2 {
+                pairs.push((Reverse((score, file_name(old) == file_name(new))), *old_at, *new_at));
             }
         }
+        if num_steps > MAX_STEPS {
+            break;
+        }
     }
+    graph.num_rename_steps.update(|sum| sum + num_steps);
     pairs.sort_unstable();
     Ok(pairs.into_iter().map(|(_, old, new)| (old, new)).collect())
+}
+
+fn score(num_shared_bytes: usize, [old_size, new_size]: [usize; 2]) -> usize {
+    num_shared_bytes * FULL_SCORE / old_size.max(new_size).max(1)
 }
 
 /// The content of a file, as the number of bytes for each distinct chunk.
@@ -104,21 +222,9 @@ impl Chunks {
         }
         Ok(chunks)
     }
-
-    /// Returns the similarity, if it is high enough for a rename.
-    fn similarity(&self, other: &Self) -> Option<usize> {
-        let larger = self.num_bytes.max(other.num_bytes).max(1);
-        if self.num_bytes.min(other.num_bytes) * 2 < larger {
-            return None;
-        }
-        let shared =
-            self.by_hash.iter().filter_map(|(hash, n)| other.by_hash.get(hash).min(Some(n)));
-        let shared: usize = shared.sum();
-        (shared * 2 >= larger).then_some(shared * FULL_SCORE / larger)
-    }
 }
 
-fn regular_files(changes: &[Change], side: fn(&Change) -> Option<&Entry>) -> Vec<(usize, &Entry)> {
+fn regular_files(changes: &[Change], side: fn(&Change) -> Option<&Entry>) -> Candidates<'_> {
     let entries = changes.iter().enumerate().filter_map(|(at, change)| Some((at, side(change)?)));
     entries.filter(|(_, entry)| entry.mode.is_blob()).collect()
 }

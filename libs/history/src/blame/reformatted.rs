@@ -3,7 +3,7 @@
 //! The rules follow `git blame --ignore-rev`. Similarity is the number of shared byte pairs. Lines
 //! are first matched within their hunk, keeping their order, and then with the whole file.
 
-use crate::{Graph, graph::Result, hunks::edits};
+use crate::{Graph, graph::Result};
 use gix::bstr::ByteSlice;
 use gix_imara_diff::Hunk;
 use std::{
@@ -26,7 +26,7 @@ pub(super) fn match_lines(
 ) -> Result<BTreeMap<u32, u32>> {
     let lines = |text: &[u8]| text.lines_with_terminator().map(Pairs::new).collect();
     let mut matcher = Matcher { old: lines(old), new: lines(new), matches: BTreeMap::new() };
-    for hunk in edits(old, new).iter().filter(|hunk| !hunk.before.is_empty()) {
+    for hunk in graph.diff(old, new)?.hunks.iter().filter(|hunk| !hunk.before.is_empty()) {
         matcher.match_hunk(graph, hunk)?;
     }
     for line in wanted {

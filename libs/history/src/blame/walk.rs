@@ -5,7 +5,6 @@ use super::reformatted;
 use crate::{
     Graph, HistoryError,
     graph::{Node, Result},
-    hunks::edits,
     renames,
 };
 use gix::{
@@ -95,7 +94,7 @@ pub(super) fn run(
         }
         let text = graph.blob(version.blob)?;
         for parent in &parents {
-            let edits = edits(&graph.blob(parent.blob)?, &text);
+            let edits = graph.diff(&graph.blob(parent.blob)?, &text)?.hunks;
             queue.push(parent, take_lines(&mut lines, |line| unchanged_line(&edits, line)));
         }
         for parent in parents.iter().filter(|_| ignored.contains(&version.node.id)) {

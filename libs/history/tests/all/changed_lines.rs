@@ -1,5 +1,6 @@
 //! The added and removed lines that the history index stores.
 
+use crate::support::Repo;
 use ax_history::{changed_lines, merge_lines};
 use gix::bstr::ByteSlice;
 
@@ -16,6 +17,7 @@ fn lines_of_a_long_file_keep_their_numbers() {
 
 #[test]
 fn merge_has_only_the_lines_that_an_automatic_merge_would_not_change() {
+    let repo = Repo::new();
     // Each letter is a line: the base, both parents, the merge, and the merge's own changes.
     for case in [
         "ab xab aby xaby ",
@@ -31,7 +33,8 @@ fn merge_has_only_the_lines_that_an_automatic_merge_would_not_change() {
         let words: Vec<_> = case.split(' ').collect();
         let [base, first, other, new] =
             [0, 1, 2, 3].map(|i| Vec::from_iter(words[i].bytes().flat_map(|c| [c, b'\n'])));
-        let found = merge_lines(&first, &[[&other, &base]], &new);
+        let found =
+            repo.read(|graph| merge_lines(graph, &first, &[[&other, &base]], &new)).unwrap();
         let sign = found.runs.first().map_or("", |start| ["+", "-"][*start as usize % 2]);
         assert_eq!(format!("{sign}{}", found.text.trim_ascii().as_bstr()), words[4], "{case}");
     }

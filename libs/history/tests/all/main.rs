@@ -3,6 +3,7 @@
 
 mod blame;
 mod branch_moves;
+mod budgets;
 mod changed_lines;
 mod diff;
 mod log;

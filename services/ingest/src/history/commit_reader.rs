@@ -198,11 +198,16 @@ impl<'a> CommitReader<'a> {
             && let Some(before) = versions[0].and_then(|it| self.texts.unconverted(old, it.id))
             && let Some(after) = versions[1].and_then(|it| self.texts.unconverted(new, it.id))
         {
-            ax_history::changed_converted_lines([&before, &after], [&old.bytes, &new.bytes])
+            ax_history::changed_converted_lines(
+                self.graph,
+                [&before, &after],
+                [&old.bytes, &new.bytes],
+            )?
         } else if others.is_empty() {
-            ax_history::changed_lines(&old.bytes, &new.bytes)
+            ax_history::changed_lines_in_time(self.graph, &old.bytes, &new.bytes)?
         } else {
-            let lines = ax_history::merge_lines(&old.bytes, others.as_chunks().0, &new.bytes);
+            let lines =
+                ax_history::merge_lines(self.graph, &old.bytes, others.as_chunks().0, &new.bytes)?;
             if lines.text.is_empty() {
                 return Ok(None);
             }
