@@ -34,18 +34,22 @@ pub fn is_used(common_dir: &Path) -> bool {
     common_dir.join(TABLES_LIST).is_file()
 }
 
-/// Returns the objects that `HEAD` and the refs under `prefixes` point to. Tags are not peeled.
+/// Returns the names and targets of a detached `HEAD` and the refs under `prefixes`. Tags are not peeled.
 /// Blocking.
 ///
 /// # Errors
 ///
 /// Returns the reason if `git` is missing, is too old, or cannot read the refs.
-pub fn targets(git_dir: &Path, prefixes: &[&str]) -> Result<Vec<ObjectId>, String> {
+pub fn targets(git_dir: &Path, prefixes: &[&str]) -> Result<Vec<(String, ObjectId)>, String> {
     let mut ids = match head(git_dir)? {
         Head::Branch(_) => Vec::new(),
-        Head::Detached(id) => vec![id],
+        Head::Detached(id) => vec![("HEAD".to_owned(), id)],
     };
-    ids.extend(list(git_dir, prefixes)?.iter().map(|listed| listed.id));
+    ids.extend(
+        list(git_dir, prefixes)?
+            .iter()
+            .map(|listed| (String::from_utf8_lossy(&listed.name).into(), listed.id)),
+    );
     Ok(ids)
 }
 

@@ -1,7 +1,7 @@
 //! History must not reveal purged or filtered text, dropped commits, or unindexed branches.
 
 use crate::support::{Fixture, Repo};
-use ax_ingest::{Filtered, TextFilter, history};
+use ax_ingest::{Filtered, TextFilter, history, memory::NUM_REFS_READ};
 use ax_model::{CodedError, SkipReason};
 use ax_proto::{
     cluster::{PurgedContent, PurgedPath},
@@ -31,6 +31,7 @@ fn diffs(fixture: &Fixture, repo: &Repo) -> String {
         "{:?}",
         ["HEAD~", "HEAD"].map(|it| read(fixture, HistoryPart::Diff, request(it)).unwrap())
     )
+    .replace("secret_kind", "kind") // the name of a field is not a leak
 }
 
 pub struct Redact;
@@ -120,4 +121,29 @@ async fn unindexed_commit_needs_its_full_id_and_a_dropped_commit_is_refused() {
     assert_eq!(allowed(), [true; 2]);
     repo.git(&["branch", "-q", "-D", "other"]);
     assert_eq!(allowed(), [false; 2]);
+}
+
+#[tokio::test]
+async fn requests_do_not_read_every_tag() {
+    let repo = Repo::new();
+    repo.commit("one").commit("two").git(&["checkout", "-q", "--detach"]);
+    repo.commit("three").commit("four").git(&["tag", "release"]);
+    repo.git(&["checkout", "-q", "main"]);
+    for number in 0..20 {
+        repo.git(&["tag", &format!("v{number}")]);
+    }
+    let (fixture, on_tag) = (Fixture::new(repo.path()), id(&repo, "release~"));
+    let num_refs = |part, commit: &str| {
+        NUM_REFS_READ.set(0);
+        let request = HistoryRequest { commit: commit.into(), ..Default::default() };
+        read(&fixture, part, request).ok().map(|_| NUM_REFS_READ.get())
+    };
+    assert!(num_refs(HistoryPart::Resolve, "release").unwrap() < 5);
+    for revision in ["main", "main~", "release"] {
+        assert_eq!(num_refs(HistoryPart::Diff, &id(&repo, revision)), Some(1), "{revision}");
+    }
+    assert!(num_refs(HistoryPart::Diff, &on_tag).is_some());
+    assert_eq!(num_refs(HistoryPart::Diff, &on_tag), Some(1));
+    repo.git(&["tag", "-f", "release", "main"]);
+    assert_eq!(num_refs(HistoryPart::Diff, &on_tag), None, "the commit was dropped");
 }
