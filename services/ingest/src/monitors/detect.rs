@@ -4,7 +4,7 @@ use super::{ActiveMonitors, Push, catalogue::ParsedMonitor, short_id};
 use crate::history::{Changes, CommitReader, Comparison, unlimited_graph};
 use ax_cluster::monitors::{Event, derive_id};
 use ax_engine::{CommitMatcher, CommitSource, SearchOptions, Stop, Trigrams};
-use ax_history::{Graph, MovedCommit};
+use ax_history::{Graph, HistoryError, MovedCommit};
 use ax_ingest_git::tree_diff::git_path;
 use ax_model::{CodedError, now_ms};
 use ax_proto::{
@@ -22,8 +22,21 @@ const MAX_EVENTS: usize = 100;
 /// The time that one monitor may spend on one commit. A slower one is skipped for the rest of the push.
 const MATCH_TIME: Duration = Duration::from_secs(2);
 
+/// The limits for checking a push while the repository's next push waits.
+const QUICK_TIME: Duration = Duration::from_millis(200);
+const QUICK_COMMITS: usize = 50;
+
+/// How much work a check may do.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Effort {
+    Quick,
+    Unlimited,
+}
+
 /// Returns the events of a push. A push that cannot be checked also causes an event, which says why.
-pub(super) fn events(push: &Push, monitors: &ActiveMonitors) -> Vec<Event> {
+/// Returns `None` if a quick check was not enough.
+pub(super) fn events(push: &Push, monitors: &ActiveMonitors, effort: Effort) -> Option<Vec<Event>> {
+    let deadline = (effort == Effort::Quick).then(|| Instant::now() + QUICK_TIME);
     let relevant = monitors
         .0
         .values()
@@ -32,16 +45,33 @@ pub(super) fn events(push: &Push, monitors: &ActiveMonitors) -> Vec<Event> {
         .map(|monitor| Watch { push, monitor, events: Vec::new(), gap: None, is_too_slow: false })
         .collect();
     if !watches.is_empty()
-        && let Err(error) = check_commits(push, &mut watches)
+        && let Err(error) = check_commits(push, &mut watches, deadline)
     {
+        if effort == Effort::Quick {
+            return None;
+        }
         watches.iter_mut().for_each(|watch| watch.gap = Some(error.message.clone()));
     }
-    watches.into_iter().flat_map(Watch::into_events).collect()
+    Some(watches.into_iter().flat_map(Watch::into_events).collect())
 }
 
-fn check_commits(push: &Push, watches: &mut [Watch<'_>]) -> Result<(), CodedError> {
+/// Checks whether the push may have dropped commits from the default branch.
+pub(super) fn rewrites_default(push: &Push) -> bool {
+    let (repo, (name, new)) = (ax_ingest_git::source::thread_handle(&push.repo), &push.after[0]);
+    let old = push.before.iter().find(|old| old.0 == *name).or(push.before.first());
+    old.is_some_and(|(_, old)| {
+        !ax_history::divergence(&unlimited_graph(&repo), *new, *old)
+            .is_ok_and(|it| it.commits.is_empty())
+    })
+}
+
+fn check_commits(
+    push: &Push,
+    watches: &mut [Watch<'_>],
+    deadline: Option<Instant>,
+) -> Result<(), CodedError> {
     let repo = ax_ingest_git::source::thread_handle(&push.repo);
-    let graph = unlimited_graph(&repo);
+    let graph = deadline.map_or_else(|| unlimited_graph(&repo), |at| Graph::new(&repo, at));
     let head = push.after.first().map(|(_, id)| *id);
     let mut reader =
         CommitReader::new((&repo, &graph), &push.registration, &push.filter, (head, &push.after));
@@ -54,6 +84,9 @@ fn check_commits(push: &Push, watches: &mut [Watch<'_>]) -> Result<(), CodedErro
     if atoms.any(|(atom, _)| matches!(atom, ax_query::Atom::Branch(it) if !it.is_head())) {
         let inherited = inherited_commits(push, &repo, &graph, &commits)?;
         commits.extend(inherited.into_iter().map(|commit| (commit, false)));
+    }
+    if deadline.is_some() && commits.len() > QUICK_COMMITS {
+        return Err(HistoryError::Timeout.into());
     }
     for (moved, is_dropped) in commits {
         let MovedCommit { id, before, after, .. } = moved;
@@ -74,8 +107,9 @@ fn check_commits(push: &Push, watches: &mut [Watch<'_>]) -> Result<(), CodedErro
                 watch.gap.clone_from(&gap);
             }
             if !watch.is_too_slow && watch.monitor.prefilter.may_match(&trigrams) {
-                watch.check(&commit);
+                watch.check(&commit, deadline);
             }
+            graph.check_deadline()?; // an interrupted read or match has a wrong result
         }
     }
     Ok(())
@@ -218,8 +252,8 @@ struct Watch<'a> {
 }
 
 impl Watch<'_> {
-    fn check(&mut self, commit: &Commit) {
-        let stop = Stop::at(Instant::now() + MATCH_TIME);
+    fn check(&mut self, commit: &Commit, deadline: Option<Instant>) {
+        let stop = Stop::at(deadline.unwrap_or_else(|| Instant::now() + MATCH_TIME));
         match self.new_match(commit, &stop) {
             _ if stop.is_due() => {
                 self.gap = Some(format!("the query took too long on commit {}", commit.id));

@@ -3,22 +3,33 @@
 //! A push is the difference between the checkpoint's branches and the new ones. Its events are
 //! stored before the checkpoint moves on, so a crash can repeat them but not lose them. An import,
 //! a rebuild and a re-emission move no branch, and therefore cause no events.
+//!
+//! A push that takes too long to check is stored in the checkpoint instead, and [`DeferredPushes`]
+//! checks it in the background, so that it does not delay the next push.
 
 mod catalogue;
+mod deferred;
 mod detect;
 
 pub use catalogue::ActiveMonitors;
 pub(crate) use catalogue::MonitorCatalogue;
+pub(crate) use deferred::DeferredPushes;
 
 use crate::{Deps, Filter, IngestError};
+use ax_cluster::monitors::Event;
 use ax_history::Head;
 use ax_ingest_git::source::Snapshot;
 use ax_model::{ContentHash, RepositoryFacts};
-use ax_proto::cluster::{IngestCheckpoint, MonitoredBranches, Registration};
+use ax_proto::cluster::{
+    DeferredPush, HistoryHead, IngestCheckpoint, MonitoredBranches, Registration,
+};
+use detect::Effort;
 use gix::ObjectId;
 
 /// Limits the size of a checkpoint.
 const MAX_TIPS_OVER_LIMIT: usize = 2_000;
+/// With this many deferred pushes, ingest waits for the check of the next one.
+const MAX_DEFERRED: usize = 16;
 
 /// A movement of a repository's branches.
 #[derive(Clone)]
@@ -68,17 +79,49 @@ impl Push {
         })
     }
 
-    /// Runs the monitors, and stores their events. Returns true if the push dropped a match.
-    async fn notify(self, deps: &Deps) -> Result<bool, IngestError> {
+    /// Runs the monitors and stores their events, or else adds the push to the deferred ones.
+    async fn notify(self, deps: &Deps, state: &mut MonitoredBranches) -> Result<(), IngestError> {
         let monitors = deps.records.monitors().await?;
         if monitors.0.is_empty() {
-            return Ok(false);
+            return Ok(());
         }
-        let events = ax_telemetry::blocking(move || detect::events(&self, &monitors)).await?;
-        deps.records.submit_events(&events).await?;
-        metrics::counter!("ax_ingest_monitor_events_total").increment(events.len() as u64);
-        Ok(events.iter().any(|event| event.dropped))
+        let effort =
+            if state.deferred.len() < MAX_DEFERRED { Effort::Quick } else { Effort::Unlimited };
+        // A monitor's time comes from another node's clock.
+        let times = monitors.0.values().map(|monitor| monitor.record.created_at_ms);
+        let (at_ms, push) = (times.fold(ax_model::now_ms(), i64::max), self.clone());
+        let may_drop_match =
+            match ax_telemetry::blocking(move || detect::events(&push, &monitors, effort)).await? {
+                Some(events) => {
+                    submit(deps, &events).await?;
+                    events.iter().any(|event| event.dropped)
+                }
+                None => {
+                    state.deferred.push(self.to_record(at_ms));
+                    ax_telemetry::blocking(move || detect::rewrites_default(&self)).await?
+                }
+            };
+        state.num_drops += u32::from(may_drop_match);
+        Ok(())
     }
+
+    fn to_record(&self, at_ms: i64) -> DeferredPush {
+        let head = |(name, id): &Head| HistoryHead { name: name.clone(), commit: id.to_string() };
+        let [heads, after] = [&self.before, &self.after].map(|all| all.iter().map(head).collect());
+        let before = MonitoredBranches { heads, deferred: Vec::new(), ..self.recorded.clone() };
+        DeferredPush {
+            before: Some(before),
+            after,
+            default_branch: self.default_branch.clone(),
+            at_ms,
+        }
+    }
+}
+
+async fn submit(deps: &Deps, events: &[Event]) -> Result<(), IngestError> {
+    deps.records.submit_events(events).await?;
+    metrics::counter!("ax_ingest_monitor_events_total").increment(events.len() as u64);
+    Ok(())
 }
 
 /// Runs the monitors on a push, if there is one. Returns the state for the next checkpoint.
@@ -88,13 +131,15 @@ pub(crate) async fn run(
     earlier: Option<&IngestCheckpoint>,
     snapshot: &Snapshot,
 ) -> Result<Option<MonitoredBranches>, IngestError> {
-    let mut num_drops = earlier.and_then(|it| it.monitored.as_ref()).map_or(0, |it| it.num_drops);
-    if let Some(push) = push {
-        num_drops += u32::from(push.notify(deps).await?);
-    }
+    let MonitoredBranches { num_drops, deferred, .. } =
+        earlier.and_then(|it| it.monitored.clone()).unwrap_or_default();
     let tips_over_limit =
         snapshot.over_limit.iter().take(MAX_TIPS_OVER_LIMIT).map(short_id).collect();
-    let state = MonitoredBranches { tips_over_limit, num_drops, ..Default::default() };
+    let mut state =
+        MonitoredBranches { tips_over_limit, num_drops, deferred, ..Default::default() };
+    if let Some(push) = push {
+        push.notify(deps, &mut state).await?;
+    }
     Ok(Some(state).filter(|state| *state != MonitoredBranches::default()))
 }
 

@@ -31,6 +31,8 @@ const OPEN_WITHIN: Duration = Duration::from_secs(2);
 pub struct Capacity {
     imports: Semaphore,
     first_scans: Semaphore,
+    /// Permits for running the monitors on deferred pushes.
+    pub(super) monitor_checks: Arc<Semaphore>,
     /// Memory for imports, which hold it while they wait for the indexers.
     import_memory: Budget,
     backpressure: Option<Arc<Backpressure>>,
@@ -56,6 +58,7 @@ impl Capacity {
         let num_cores = std::thread::available_parallelism().map_or(1, usize::from);
         Self {
             first_scans: Semaphore::new(num_cores),
+            monitor_checks: Arc::new(Semaphore::new(num_cores)),
             imports: Semaphore::new(config.max_concurrent.max(1)),
             import_memory: Budget::new(config.buffer_bytes - for_pushes),
             backpressure: published.map(|published| Arc::new(Backpressure::new(published))),

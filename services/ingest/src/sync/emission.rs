@@ -68,6 +68,8 @@ pub struct Emitted {
     pub is_whole: bool,
     /// Revision of the checkpoint that records `state`.
     pub revision: u64,
+    /// Whether that checkpoint has pushes that monitors still have to check.
+    pub has_deferred: bool,
 }
 
 /// A planned emission with its branch history, job and path counts.
@@ -309,6 +311,7 @@ impl Emission<'_> {
             branch_selection: self.branch_selection,
             ..done
         };
+        let has_deferred = crate::monitors::DeferredPushes::are_in(&done);
         // Write the checkpoint last, because later steps skip whatever it records as complete. The
         // compare-and-set fails if the checkpoint has changed since the intent was saved.
         let revision = self.deps.records.save(self.sign(done), revision).await?;
@@ -326,7 +329,7 @@ impl Emission<'_> {
             took: Duration::ZERO,
             traceparent: job.records.traceparents.first().cloned(),
         };
-        Ok(Emitted { report, state, is_whole, revision })
+        Ok(Emitted { report, state, is_whole, revision, has_deferred })
     }
 
     /// Returns the files that are currently unreadable. All known files were retried, unless the

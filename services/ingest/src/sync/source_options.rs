@@ -3,10 +3,12 @@
 use crate::IngestConfig;
 use ax_ingest_git::{
     SourceConfig,
-    source::{SnapshotOptions, tags},
+    progress::Phase,
+    source::{GitRepo, SnapshotOptions, tags},
     state::Limits,
 };
 use ax_proto::cluster::Registration;
+use std::path::Path;
 
 pub(super) fn source_config(config: &IngestConfig, registration: &Registration) -> SourceConfig {
     SourceConfig { paths: registration.paths.clone().unwrap_or_default(), ..config.source_config() }
@@ -26,4 +28,14 @@ pub(super) fn snapshot_options<'a>(
     let (patterns, max_branches) = (&registration.branches, config.max_branches);
     let facts = ax_cluster::registered_facts(registration);
     SnapshotOptions { patterns, max_branches, spread, limits, facts, defer_reads }
+}
+
+/// Returns the first phase of a scan.
+pub(super) fn phase(source: &str, remote: bool, clones: bool) -> Phase {
+    match remote {
+        true if clones => Phase::Cloning,
+        true => Phase::Fetching,
+        false if GitRepo::looks_like_one(Path::new(source)) => Phase::Diffing,
+        false => Phase::Scanning,
+    }
 }

@@ -9,10 +9,10 @@ use super::{
     last_sync::{Fingerprint, LastSync, Unchanged, watch},
     removal::{drop_folders, remove},
     report::{Outcome, SyncReport},
-    source_options::{snapshot_options, source_config},
+    source_options::{phase, snapshot_options, source_config},
     takeover::Takeover,
 };
-use crate::monitors::{Push, branch_selection};
+use crate::monitors::{DeferredPushes, Push, branch_selection};
 use crate::{
     IngestConfig, IngestError, checkpoint,
     plan::{self, Known, Step},
@@ -54,6 +54,7 @@ pub struct Worker {
     /// Whether the OS reports every change made since the last check or scan started.
     is_watched: bool,
     history: HistoryIndex,
+    deferred: DeferredPushes,
 }
 
 /// Result of a scan.
@@ -81,6 +82,7 @@ impl Worker {
             scan_duration: Duration::ZERO,
             is_watched: false,
             history: HistoryIndex::default(),
+            deferred: DeferredPushes::default(),
         })
     }
 
@@ -149,6 +151,12 @@ impl Worker {
                 Ok(SyncReport::new(Outcome::UpToDate, VersionToken::new(deps.generation)))
             }
         };
+        if result.is_ok() {
+            let revision = self.last_sync.as_mut().and_then(|last| last.revision.as_mut());
+            let context = (deps, config, &control.capacity.monitor_checks);
+            let repo = (&self.name, &self.registration);
+            result = self.deferred.sync(context, repo, revision).await.and(result);
+        }
         if let Ok(report) = &mut result
             && self.history.is_due(&self.registration, scope)
         {
@@ -352,6 +360,7 @@ impl Worker {
         let before = stored.as_ref().map(|stored| &stored.value);
         self.check_safe_to_emit(deps, config, &snapshot, before).await?;
         self.history.note_checkpoint(before);
+        self.deferred.is_stale |= before.is_some_and(DeferredPushes::are_in);
         let step = match plan::plan(&known, &snapshot.target, now_ms()) {
             Step::Emit(step) => step,
             Step::Nothing if known.unreadable.listed.is_empty() => {
@@ -392,8 +401,9 @@ impl Worker {
         };
         let span = tracing::info_span!("append", otel.kind = "producer", repo = %self.name);
         let emitted = emission.run(step).instrument(span).await;
-        let Emitted { report, state, is_whole, revision } =
+        let Emitted { report, state, is_whole, revision, has_deferred } =
             emitted.map_err(|error| incomplete::with_remedy(error, &repo))?;
+        self.deferred.is_stale |= has_deferred;
         self.num_emissions += 1;
         if has_placeholders || self.num_emissions.is_multiple_of(COLLECT_EVERY) {
             self.collect_trees(&state).await;
@@ -435,7 +445,7 @@ impl Worker {
         config: &IngestConfig,
     ) -> Result<(), IngestError> {
         (self.source, self.last_sync, self.has_scanned) = (Arc::default(), None, false);
-        self.history = HistoryIndex::default();
+        (self.history, self.deferred) = Default::default();
         drop_folders(config, &self.name, &self.registration.source).await
     }
 
@@ -472,16 +482,6 @@ impl Worker {
         if let Err(error) = collected.await {
             tracing::warn!(repo = %self.name, %error, "cannot delete old trees");
         }
-    }
-}
-
-/// Returns the first phase of a scan.
-fn phase(source: &str, remote: bool, clones: bool) -> Phase {
-    match remote {
-        true if clones => Phase::Cloning,
-        true => Phase::Fetching,
-        false if GitRepo::looks_like_one(Path::new(source)) => Phase::Diffing,
-        false => Phase::Scanning,
     }
 }
 

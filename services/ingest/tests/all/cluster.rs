@@ -4,14 +4,14 @@
 use crate::support::{Fixture, Fold, Repo, eventually};
 use ax_changes::embedded::{EmbeddedConfig as LogConfig, EmbeddedLog};
 use ax_changes::{ChangeLog, ReadLimits};
-use ax_cluster::{Cluster, IngestCheckpoint};
+use ax_cluster::{Cluster, IngestCheckpoint, monitors::Monitor};
 use ax_coordination::{
     Expect,
     embedded::{EmbeddedConfig, EmbeddedStore},
 };
 use ax_ingest::{
-    Deps, IngestError, IngestService, cluster::ClusterRecords, memory::MemoryBlobs, ports::Records,
-    sync_once,
+    Control, Deps, IngestError, IngestService, Worker, cluster::ClusterRecords,
+    memory::MemoryBlobs, ports::Records, sync_once,
 };
 use ax_model::{Offset, RepoName, ShardId};
 use ax_proto::cluster::Registration;
@@ -134,4 +134,49 @@ async fn records_in_the_coordination_store() {
     here.changed().await;
     here.forget(&name).await.unwrap();
     assert_eq!(cluster.list::<Registration>().await.unwrap().len(), 1, "its removal is not asked");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn large_push_is_monitored_in_the_background_and_survives_a_restart() {
+    const NUM_COMMITS: usize = 51;
+    let repo = Repo::new();
+    let fixture = Fixture::new(repo.write("a", "").commit("one").path());
+    let (dir, name) = (fixture.dir.path(), fixture.name());
+    let cluster = cluster(dir).await;
+    let query = "type:diff word".into();
+    let monitor = Monitor { id: "m".into(), query, number: 1, ..Default::default() };
+    cluster.put(&monitor, Expect::Absent, None).await.unwrap();
+    let records = Arc::new(ClusterRecords::new(cluster.clone(), store(dir), "here", TTL));
+    let deps = Deps { records: records.clone(), ..fixture.deps.clone() };
+    let num_deferred = async || {
+        records
+            .load(&name)
+            .await
+            .unwrap()
+            .unwrap()
+            .value
+            .monitored
+            .unwrap_or_default()
+            .deferred
+            .len()
+    };
+    // Each call has its own worker, which abandons its background work as a crash would.
+    for numbers in [0..0, 0..NUM_COMMITS, NUM_COMMITS..NUM_COMMITS + 1] {
+        for number in numbers.clone() {
+            repo.write("a", format!("word {number}")).commit("change");
+        }
+        sync_once(&deps, &fixture.config, &fixture.registration).await.unwrap();
+        fixture.compare(&repo);
+        assert_eq!(num_deferred().await == 0, numbers.is_empty());
+    }
+    let mut worker = Worker::new(fixture.registration.clone()).unwrap();
+    let control = Control::alone(&name, &fixture.config);
+    eventually("the end of the check", async || {
+        worker.step(&deps, &fixture.config, &control).await.unwrap();
+        num_deferred().await == 0
+    })
+    .await;
+    let events = cluster.monitor_events(&monitor).await.unwrap();
+    assert_eq!(events.len(), NUM_COMMITS + 1);
+    assert!(events.iter().all(|(event, _)| event.unchecked.is_empty()));
 }
