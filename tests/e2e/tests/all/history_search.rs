@@ -260,3 +260,36 @@ async fn deleted_files_are_purged_with_their_copies_and_hidden_by_the_setting() 
     server.ready().await.unwrap();
     counts(server.api(), "type:commit", 0).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn shallow_clone_is_reported_and_a_branch_can_exclude_its_earlier_commits() {
+    let folder = tempfile::tempdir().unwrap();
+    let repo = &GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
+    for path in ["first", "second"] {
+        repo.write(path, "old_line\n").unwrap();
+        repo.commit("Add").await.unwrap();
+    }
+    let git_dir = folder.path().join("shop/.git");
+    std::fs::copy(git_dir.join("refs/heads/main"), git_dir.join("shallow")).unwrap();
+    repo.branch("topic").await.unwrap();
+    repo.write("data", "sample_row\n").unwrap();
+    repo.commit("Add data").await.unwrap();
+    repo.branch("next").await.unwrap();
+    repo.write(".axignore", "data\n").unwrap();
+    repo.commit("Ignore data").await.unwrap();
+    repo.checkout("main").await.unwrap();
+    let server = Standalone::start(&folder.path().join("data"), &[]).await.unwrap();
+    let api = server.api();
+    index(api, repo, &["--history", "all"]).await;
+    assert!(ax(api, &["repos", "show", "shop"]).await.contains("shallow clone"));
+    // The searches are incomplete, so their exit status is not checked.
+    let finds = async |query| !api.command(&["search", query]).await.unwrap().stdout.is_empty();
+    assert!(finds("type:diff sample_row").await && !finds("type:diff old_line").await);
+
+    repo.git(&["branch", "-f", "topic", "next"]).await.unwrap();
+    let is_excluded = async || {
+        ensure!(!finds("type:diff sample_row").await);
+        Ok(())
+    };
+    eventually(WITHIN, "the exclusion", is_excluded).await.unwrap();
+}
