@@ -90,5 +90,9 @@ pub fn run_or_fail(
 
 /// Prints a response as JSON, or in human-readable form using `for_people`.
 pub fn print<T>(reply: &Reply<T>, as_json: bool, for_people: impl FnOnce(&T)) {
-    if as_json { line(&reply.json) } else { for_people(reply) }
+    if as_json {
+        line(ax_terminal::out::visible_json(&reply.json.to_string()))
+    } else {
+        for_people(reply)
+    }
 }

@@ -77,6 +77,20 @@ pub fn visible(text: &str) -> Cow<'_, str> {
     Cow::Owned(out)
 }
 
+/// Escapes the same characters as [`visible`] in a JSON text, without changing its value.
+pub fn visible_json(json: &str) -> Cow<'_, str> {
+    // JSON has already escaped the characters below the space, except in its own layout.
+    let needs_escape = |c: char| c > '~' && steers_terminal(c);
+    if !json.contains(needs_escape) {
+        return Cow::Borrowed(json);
+    }
+    let mut out = String::with_capacity(json.len() + 16);
+    for c in json.chars() {
+        if needs_escape(c) { out += &format!("\\u{:04x}", c as u32) } else { out.push(c) }
+    }
+    Cow::Owned(out)
+}
+
 fn steers_terminal(c: char) -> bool {
     c != '\t' && (c.is_control() || turns_direction(c) || matches!(c, '\u{2028}' | '\u{2029}'))
 }
@@ -96,6 +110,11 @@ mod tests {
         assert_eq!(first_code("AX-S004: no response after AX-Q001"), Some("AX-S004"));
         assert_eq!(first_code("the job failed: AX-Q001"), Some("AX-Q001"));
         assert_eq!(first_code("cannot reach AX-server"), None);
+    }
+
+    #[test]
+    fn json_is_escaped_in_its_own_syntax() {
+        assert_eq!(visible_json("[\n\"é\u{202e}\u{9b}\"]"), "[\n\"é\\u202e\\u009b\"]");
     }
 
     #[test]

@@ -5,6 +5,7 @@ use super::{
     branches::{self, BranchNotes, Printed},
     links::{LinkFormat, link},
     notebook::{LocalNotebook, Place},
+    positions::{MultiLinePatterns, excerpt_offset},
 };
 use crate::checkout::Checkout;
 use ax_api::search::{FileBody, LineBody};
@@ -32,6 +33,18 @@ pub struct Formatter {
     printed: Printed,
     /// Number of file versions that were omitted because they have no new matching lines.
     num_repeated: u64,
+    multi_line: MultiLinePatterns,
+}
+
+/// How the ranges of a line map to positions in an editor.
+#[derive(Clone, Copy)]
+struct LinePosition {
+    /// The position of a notebook's line in the local file.
+    in_json: Option<Place>,
+    /// Number of bytes that were cut from the start of the line.
+    offset: u32,
+    /// Whether the first range belongs to a match that was already printed.
+    is_continued: bool,
 }
 
 impl Formatter {
@@ -62,6 +75,16 @@ impl Formatter {
             checkout,
             printed: Printed::default(),
             num_repeated: 0,
+            multi_line: MultiLinePatterns::default(),
+        }
+    }
+
+    /// Sets the query, so that `--vimgrep` can print a match of several lines once.
+    pub fn set_query(&mut self, query: &str) {
+        if self.args.vimgrep
+            && let Ok(parsed) = ax_query::interpret(query, &Default::default())
+        {
+            self.multi_line = MultiLinePatterns::new(&parsed.query);
         }
     }
 
@@ -103,9 +126,15 @@ impl Formatter {
         }
         let mut notebook =
             self.checkout_with(file).and_then(|checkout| LocalNotebook::open(&checkout.root, file));
+        let checkout = self.checkout_with(file).filter(|_| lines.iter().any(|line| line.cut));
+        let local = checkout.and_then(|it| std::fs::read_to_string(it.root.join(&file.path)).ok());
+        let local_lines: Vec<_> = local.iter().flat_map(|text| text.lines()).collect();
+        let continued = self.multi_line.continued_lines(&lines);
         for line in lines {
             let in_json = notebook.as_mut().map(|notebook| notebook.find(&line.text));
-            self.line(out, file, &name, line, in_json)?;
+            let offset = excerpt_offset(&local_lines, line).unwrap_or(0);
+            let is_continued = continued.contains(&line.number);
+            self.line(out, file, &name, line, LinePosition { in_json, offset, is_continued })?;
         }
         for note in footer {
             writeln!(out, "{}", paint(self.styles.faint, &visible(note)))?;
@@ -167,15 +196,14 @@ impl Formatter {
         self.checkout.as_ref().filter(|checkout| checkout.repo == file.repo)
     }
 
-    /// Writes a line. As in grep, the separator is `:` for a match and `-` for context. `in_json`
-    /// is the position of a notebook's line in the local file.
+    /// Writes a line. As in grep, the separator is `:` for a match and `-` for context.
     fn line(
         &self,
         out: &mut impl Write,
         file: &FileBody,
         name: &str,
         line: &LineBody,
-        in_json: Option<Place>,
+        LinePosition { in_json, offset, is_continued }: LinePosition,
     ) -> io::Result<()> {
         let ranges: Vec<_> =
             line.ranges.iter().map(|&(start, end)| (start as usize, end as usize)).collect();
@@ -183,11 +211,11 @@ impl Formatter {
         let mark = if ranges.is_empty() { '-' } else { ':' };
         let local_line = in_json.map_or(line.number, |place| place.line);
         let local_column =
-            |column: u32| in_json.map_or(column, |place| place.column(&line.text, column));
+            |column: u32| in_json.map_or(offset + column, |place| place.column(&line.text, column));
         let number = paint(self.styles.number, &local_line.to_string());
         let place = if self.headings { number } else { format!("{name}{mark}{number}") };
         let num_copies = if self.args.vimgrep { ranges.len().max(1) } else { 1 };
-        for index in 0..num_copies {
+        for index in usize::from(is_continued)..num_copies {
             let column = line.ranges.get(index).map(|range| range.0 + 1);
             let place = match column {
                 Some(column) if self.args.column || self.args.vimgrep => {

@@ -6,6 +6,7 @@ mod format;
 mod links;
 mod notebook;
 pub(crate) mod pager;
+mod positions;
 
 pub(crate) use format::Formatter;
 

@@ -8,7 +8,10 @@ use crate::{
 };
 use ax_api::search::{FileBody, GroupBody, SummaryBody};
 use ax_client::{ApiError, Client, Reply, sse::SseEvent};
-use ax_terminal::{out::visible, style::paint};
+use ax_terminal::{
+    out::{visible, visible_json},
+    style::paint,
+};
 use serde::de::DeserializeOwned;
 
 use std::io::{self, IsTerminal, Write};
@@ -55,8 +58,9 @@ pub struct Printer {
 impl Printer {
     /// Creates a printer for the given arguments.
     pub fn new(args: &SearchArgs, checkout: Option<Checkout>) -> Self {
-        let formatter = Formatter::new(&args.output, &args.server.server, checkout);
+        let mut formatter = Formatter::new(&args.output, &args.server.server, checkout);
         let query = crate::query_args::query(&args.query);
+        formatter.set_query(&query);
         let is_history = ax_query::mentions_history(&query)
             && ax_query::interpret(&query, &Default::default())
                 .is_ok_and(|it| it.query.shape.history.is_some());
@@ -83,7 +87,7 @@ impl Printer {
                 let file: FileBody = read(&event.data)?;
                 if self.json {
                     self.num_cut += u64::from(file.has_more_lines());
-                    writeln!(self.out, "{}", event.data)?;
+                    writeln!(self.out, "{}", visible_json(&event.data))?;
                 } else if let Some(held) = &mut self.held {
                     held.push(file);
                 } else {
@@ -154,12 +158,16 @@ impl Printer {
         self.held_files(more || partial)?;
         if !self.count {
             for (group, json) in summary.groups.iter().zip(summary.json_items("groups")) {
-                if self.json { writeln!(self.out, "{json}")? } else { self.group(group)? }
+                if self.json {
+                    writeln!(self.out, "{}", visible_json(&json.to_string()))?
+                } else {
+                    self.group(group)?
+                }
             }
         }
         self.formatter.omitted_versions(&mut self.out)?;
         if self.count && self.json {
-            writeln!(self.out, "{}", summary.json)?;
+            writeln!(self.out, "{}", visible_json(&summary.json.to_string()))?;
         } else if self.count {
             let totals = self.format_totals(files, lines);
             writeln!(self.out, "{least}{totals}")?;
