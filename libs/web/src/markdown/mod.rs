@@ -4,6 +4,7 @@
 //! escaped attributes, and every element that is opened is closed. The renderer never writes `div`,
 //! `section` or `main`, so no closing tag can end the part of the page that contains the document.
 
+mod bare_urls;
 mod links;
 mod raw_html;
 #[cfg(test)]
@@ -13,7 +14,9 @@ use crate::code::{self, Colours};
 use ax_model::escape_html;
 use links::Base;
 use maud::{Markup, PreEscaped, html};
-use pulldown_cmark::{BlockQuoteKind, CodeBlockKind, Event, LinkType, Options, Parser, Tag};
+use pulldown_cmark::{
+    BlockQuoteKind, CodeBlockKind, Event, LinkType, Options, Parser, Tag, TextMergeStream,
+};
 use raw_html::{Piece, RawTag};
 use std::collections::HashMap;
 
@@ -59,8 +62,9 @@ fn to_html(base: Base<'_>, text: &str) -> Option<String> {
         | Options::ENABLE_STRIKETHROUGH
         | Options::ENABLE_TASKLISTS
         | Options::ENABLE_GFM
-        | Options::ENABLE_YAML_STYLE_METADATA_BLOCKS;
-    let mut events = Parser::new_ext(text, options);
+        | Options::ENABLE_FOOTNOTES;
+    let (front_matter, body) = split_front_matter(text);
+    let mut events = TextMergeStream::new(Parser::new_ext(body, options));
     let mut renderer = Renderer {
         base,
         colours: Colours::for_file(),
@@ -70,6 +74,9 @@ fn to_html(base: Base<'_>, text: &str) -> Option<String> {
         anchor_counts: HashMap::new(),
         is_table_head: false,
     };
+    if let Some(front_matter) = front_matter {
+        renderer.code_block("", &front_matter);
+    }
     while let Some(event) = events.next() {
         renderer.add(event, &mut events);
         if renderer.is_too_large() {
@@ -78,6 +85,20 @@ fn to_html(base: Base<'_>, text: &str) -> Option<String> {
     }
     renderer.close_from(0);
     Some(renderer.html)
+}
+
+/// Returns the YAML block at the start of a file, and the rest. The parser's own option would also
+/// accept such a block between two rules in the middle of the file.
+fn split_front_matter(text: &str) -> (Option<String>, &str) {
+    let parse = |text| Parser::new_ext(text, Options::ENABLE_YAML_STYLE_METADATA_BLOCKS);
+    if text.starts_with("---")
+        && let Some((Event::Start(Tag::MetadataBlock(_)), range)) =
+            parse(text).into_offset_iter().next()
+    {
+        let (block, body) = text.split_at(range.end);
+        return (Some(inner_text(&mut parse(block).skip(1))), body);
+    }
+    (None, text)
 }
 
 struct Renderer<'a> {
@@ -104,7 +125,7 @@ impl Renderer<'_> {
         self.html.len() > MAX_HTML_BYTES || self.open.len() > MAX_DEPTH
     }
 
-    fn add(&mut self, event: Event<'_>, rest: &mut Parser<'_>) {
+    fn add<'t>(&mut self, event: Event<'t>, rest: &mut impl Iterator<Item = Event<'t>>) {
         match event {
             Event::Start(Tag::HtmlBlock) => self.raw(&inner_text(rest)),
             Event::Start(Tag::Image { dest_url, .. }) => {
@@ -114,12 +135,16 @@ impl Renderer<'_> {
                 let language = info.split([' ', ',']).next().unwrap_or_default();
                 self.code_block(language, &inner_text(rest));
             }
-            Event::Start(Tag::CodeBlock(_) | Tag::MetadataBlock(_)) => {
+            Event::Start(Tag::CodeBlock(_)) => {
                 self.code_block("", &inner_text(rest));
             }
             Event::Start(tag) => self.start(&tag),
             Event::End(_) => self.end(),
-            Event::Text(text) => self.text(&text),
+            Event::Text(text) => self.text_with_links(&text),
+            Event::FootnoteReference(label) => {
+                let target = attribute("href", Some(format!("#{}", footnote_id(&label))));
+                self.html.extend(["<sup><a", &target, ">", &escape_html(&label), "</a></sup>"]);
+            }
             Event::Code(text) => {
                 self.html.push_str("<code>");
                 self.text(&text);
@@ -141,7 +166,7 @@ impl Renderer<'_> {
         let name = match tag {
             Tag::Paragraph => "p",
             Tag::Heading { level, .. } => HEADINGS[*level as usize - 1],
-            Tag::BlockQuote(_) => "blockquote",
+            Tag::BlockQuote(_) | Tag::FootnoteDefinition(_) => "blockquote",
             Tag::List(Some(_)) => "ol",
             Tag::List(None) => "ul",
             Tag::Item => "li",
@@ -161,11 +186,15 @@ impl Renderer<'_> {
                 attribute("href", Some(format!("mailto:{dest_url}")))
             }
             Tag::Link { dest_url, .. } => attribute("href", self.base.link(dest_url)),
+            Tag::FootnoteDefinition(label) => attribute("id", Some(footnote_id(label))),
             _ => String::new(),
         };
         self.push(Element { name, raw_name: None }, &attributes);
         if matches!(tag, Tag::Heading { .. }) {
             self.heading = Some((self.html.len() - 1, String::new()));
+        }
+        if let Tag::FootnoteDefinition(label) = tag {
+            self.html.extend(["<sup>", &escape_html(label), "</sup>"]);
         }
         if let Tag::BlockQuote(Some(kind)) = tag {
             self.html.extend(["<p><strong>", alert_title(*kind), "</strong></p>"]);
@@ -209,6 +238,20 @@ impl Renderer<'_> {
             heading.push_str(text);
         }
         self.html.push_str(&escape_html(text));
+    }
+
+    fn text_with_links(&mut self, mut text: &str) {
+        let is_plain = self.open.iter().any(|it| matches!(it.name, "a" | "code" | "pre"));
+        while !is_plain && let Some([before, url, after]) = bare_urls::split(text) {
+            self.text(before);
+            let scheme = if url.starts_with("www.") { "https://" } else { "" };
+            let target = attribute("href", self.base.link(&format!("{scheme}{url}")));
+            self.html.extend(["<a", &target, ">"]);
+            self.text(url);
+            self.html.push_str("</a>");
+            text = after;
+        }
+        self.text(text);
     }
 
     fn code_block(&mut self, language: &str, text: &str) {
@@ -291,7 +334,7 @@ impl Renderer<'_> {
 }
 
 /// Consumes the events up to the end of the current element, and returns their text.
-fn inner_text(events: &mut Parser<'_>) -> String {
+fn inner_text<'t>(events: &mut impl Iterator<Item = Event<'t>>) -> String {
     let (mut text, mut depth) = (String::new(), 0_usize);
     for event in events {
         match event {
@@ -304,6 +347,10 @@ fn inner_text(events: &mut Parser<'_>) -> String {
         }
     }
     text
+}
+
+fn footnote_id(label: &str) -> String {
+    links::id(&format!("fn-{label}"))
 }
 
 /// Formats an attribute with a leading space, or nothing if there is no value.

@@ -15,6 +15,20 @@ fn markdown_becomes_html() {
             r#"<h2 id="user-content-a-b">A <code>b</code></h2><h2 id="user-content-a-b-1">A b</h2>"#,
         ),
         ("> [!TIP]\n> a", "<blockquote><p><strong>Tip</strong></p><p>a</p></blockquote>"),
+        ("---\na: b\n---\nc", "<pre tabindex=\"0\"><code>a: b\n</code></pre><p>c</p>"),
+        ("a\n\n---\n*b*\n\n---\nc", "<p>a</p><hr><p><em>b</em></p><hr><p>c</p>"),
+        (
+            "(https://a.org/b_(c)).",
+            r#"<p>(<a href="https://a.org/b_(c)">https://a.org/b_(c)</a>).</p>"#,
+        ),
+        (
+            "[www.a.org](#) `www.a.org`",
+            r##"<p><a href="#">www.a.org</a> <code>www.a.org</code></p>"##,
+        ),
+        (
+            "a[^1]\n\n[^1]: b",
+            r##"<p>a<sup><a href="#user-content-fn-1">1</a></sup></p><blockquote id="user-content-fn-1"><sup>1</sup><p>b</p></blockquote>"##,
+        ),
         ("- [x] *a*", "<ul><li>☑ <em>a</em></li></ul>"),
         (
             "| a |\n|--:|\n| b |",
