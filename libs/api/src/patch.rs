@@ -57,12 +57,33 @@ pub fn path(file: &FileDiff) -> &str {
     if file.new_path.is_empty() { &file.old_path } else { &file.new_path }
 }
 
-/// Quotes a path with C escapes if necessary, so that it cannot break the line that it is in.
+/// Quotes a path with C escapes if necessary, so that it cannot break the line that it is in. Restores
+/// the bytes that are not UTF-8, which the index stores as U+FFFD and two hex digits.
 fn quote(path: &str) -> String {
-    let is_special = |c: char| c.is_ascii_control() || matches!(c, '"' | '\\');
-    if !path.contains(is_special) {
-        return path.to_owned();
+    let (mut escaped, mut chars) = (String::new(), path.chars());
+    while let Some(c) = chars.next() {
+        if c == char::REPLACEMENT_CHARACTER
+            && let Some((digits, rest)) = chars.as_str().split_at_checked(2)
+            && let Ok(byte) = u8::from_str_radix(digits, 16)
+        {
+            escaped += &format!("\\{byte:03o}");
+            chars = rest.chars();
+        } else if c.is_ascii_control() || matches!(c, '"' | '\\') {
+            escaped += &format!("\\{:03o}", c as u32);
+        } else {
+            escaped.push(c);
+        }
     }
-    let escape = |c: char| if is_special(c) { format!("\\{:03o}", c as u32) } else { c.into() };
-    format!("\"{}\"", path.chars().map(escape).collect::<String>())
+    if escaped == path { escaped } else { format!("\"{escaped}\"") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::quote;
+
+    #[test]
+    fn path_is_quoted_with_the_bytes_that_git_stores() {
+        assert_eq!(quote("a/café 1"), "a/café 1");
+        assert_eq!(quote("a/caf\u{fffd}e9\t1"), r#""a/caf\351\0111""#);
+    }
 }

@@ -69,9 +69,13 @@ impl Replacer {
         let old = String::from_utf8_lossy(&file.text);
         let (mut new, mut done, mut num_edits) = (String::new(), 0, 0);
         let (mut warnings, mut line) = (Vec::new(), 1);
+        let mut hint = match &self.matcher {
+            Matcher::Regex { regex, .. } => backslash_hint(regex, &self.replacement),
+            Matcher::Structural(_) => None,
+        };
         for Edit { range, text, warning } in self.edits(&old, &file.language, deadline)? {
             line += old[done..range.start].matches('\n').count();
-            warnings.extend(warning.map(|warning| (line, warning)));
+            warnings.extend(warning.or(hint.take()).map(|warning| (line, warning)));
             line += old[range.clone()].matches('\n').count();
             num_edits += u64::from(old[range.clone()] != text);
             new.extend([&old[done..range.start], &text]);
@@ -189,7 +193,26 @@ fn unknown_group(regex: &Regex, replacement: &str) -> Option<String> {
     })
 }
 
+/// Warns about sed's syntax for a group. It is not an error, because code can contain `\1`.
+fn backslash_hint(regex: &Regex, replacement: &str) -> Option<String> {
+    let group =
+        (1..regex.captures_len()).find(|group| replacement.contains(&format!("\\{group}")))?;
+    Some(format!("inserts \\{group} literally; write ${{{group}}} for the group"))
+}
+
 fn has_blob_id(text: &str, id: &str) -> bool {
     let algorithm = if id.len() == 64 { &SHA256 } else { &SHA1_FOR_LEGACY_USE_ONLY };
     hex::encode(digest(algorithm, format!("blob {}\0{text}", text.len()).as_bytes())) == id
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn backslash_before_the_number_of_a_group_gets_a_hint() {
+        let hint = |replacement| backslash_hint(&Regex::new("(a)").unwrap(), replacement);
+        assert_eq!(hint(r"b\1").unwrap(), r"inserts \1 literally; write ${1} for the group");
+        assert_eq!(hint(r"${1}\2\0"), None);
+    }
 }
