@@ -30,6 +30,11 @@ impl Notice {
         Self { monitor: monitor.clone(), event: event.clone().into(), found, url }
     }
 
+    /// Mail programs would decode text such as `=?utf-8?q?a?=` (RFC 2047), so its marker is split.
+    pub(crate) fn email_subject(&self) -> String {
+        self.title().replace("=?", "= ?")
+    }
+
     pub(crate) fn title(&self) -> String {
         single_line(&format!(
             "{}: {} in {}",
@@ -99,4 +104,16 @@ impl Notice {
 /// Replaces control characters, and the characters that XML forbids.
 pub(crate) fn single_line(text: &str) -> String {
     text.replace(|c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{fffe}' | '\u{ffff}'), " ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn subject_has_no_encoded_word_from_a_name() {
+        let monitor = Monitor { name: "=?utf-8?q?a?=".into(), ..Default::default() };
+        let subject = Notice::new(&monitor, &Event::default(), None, "").email_subject();
+        assert!(subject.starts_with("= ?utf-8?q?a?=: "), "{subject}");
+    }
 }

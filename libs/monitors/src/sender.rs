@@ -66,7 +66,7 @@ impl Sender {
             .message_id(Some(format!("<{}@{}>", notice.event.id, from.email.domain())))
             .from(from)
             .to(address.parse()?)
-            .subject(notice.title())
+            .subject(notice.email_subject())
             .header(ContentType::TEXT_PLAIN)
             .body(notice.email_body())?;
         ax_telemetry::try_blocking(move || {

@@ -245,6 +245,13 @@ async fn restore_settings(
                 .to_owned(),
         );
     }
+    if settings::has_monitors(restored)? {
+        notes.push(
+            "All monitors are paused. Their secrets, webhook URLs and earlier events were not \
+             restored. Their owners must save them again, for example with `ax monitors add --replace`."
+                .to_owned(),
+        );
+    }
     if is_own && !wanted.frozen {
         let mut connections = read_all::<Connection>(from, u64::MAX).await?;
         connections.retain(|it| !it.removed && !it.declared);

@@ -126,6 +126,11 @@ pub(crate) async fn restore_access(
     write_all(to, decode::<Person>(&settings.people)?).await
 }
 
+/// Checks whether there are any monitors that have not been removed.
+pub(crate) fn has_monitors(settings: &SnapshotSettings) -> Result<bool, CodedError> {
+    Ok(decode::<Monitor>(&settings.monitors)?.iter().any(|monitor| !monitor.removed))
+}
+
 /// Restores the connections without their tokens.
 pub(crate) async fn restore_connections(
     settings: &SnapshotSettings,

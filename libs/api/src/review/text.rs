@@ -128,7 +128,9 @@ fn at(path: &str, line: u64, quote: Quote) -> String {
 }
 
 fn one_line(text: &str) -> String {
-    text.replace(char::is_control, " ")
+    // Bidirectional controls can make a name look like another one.
+    let changes_layout = |c| matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    text.replace(|c: char| c.is_control() || changes_layout(c), " ")
 }
 
 fn code_span(text: &str) -> String {
@@ -139,6 +141,11 @@ fn code_span(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn bidirectional_controls_are_removed() {
+        assert_eq!(code_span("photo\u{202e}gpj.exe"), "`photo gpj.exe`");
+    }
 
     #[test]
     fn untrusted_text_stays_inside_code_spans() {

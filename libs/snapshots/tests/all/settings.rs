@@ -38,6 +38,8 @@ async fn backed_up() -> (Bucket, Bucket) {
     put(&home, NamedGrant { name: "team".into(), number: 1, ..Default::default() }).await;
     put(&home, RepositorySet { name: "web".into(), number: 1, ..Default::default() }).await;
     put(&home, ApiKey { id: "key".into(), number: 1, ..Default::default() }).await;
+    put(&home, ax_cluster::monitors::Monitor { id: "m".into(), number: 1, ..Default::default() })
+        .await;
     let settings = Some(ConnectionSettings { token: "secret".into(), ..Default::default() });
     put(&home, Connection { name: "acme".into(), settings, number: 1, ..Default::default() }).await;
     let hourly = Task::ScheduleSnapshots(Schedule { every_seconds: 3600, ..Default::default() });
@@ -64,6 +66,7 @@ async fn restore_from_a_backup_brings_back_all_settings_except_tokens() {
     assert_eq!(only::<ApiKey>(&new).await.id, "key");
     let connection = only::<Connection>(&new).await.settings.unwrap();
     assert_eq!((connection.token.as_str(), connection.paused), ("", true));
+    assert!(summary.contains("All monitors are paused"), "{summary}");
     assert!(summary.contains("ax connections add acme"), "{summary}");
     assert_eq!(schedule::read(&new.store).await.unwrap().unwrap().every_seconds, 3600);
 }
