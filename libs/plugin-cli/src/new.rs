@@ -3,9 +3,13 @@
 use crate::files::write;
 use ax_model::{Code, CodedError};
 use ax_plugins::{Manifest, interface::WIT};
+use ax_syntax::secrets::{TOKENS, TokenFormat};
 use ax_terminal::out::line;
 use clap::{Args, ValueEnum, builder::PossibleValuesParser};
 use std::path::PathBuf;
+
+/// The comment in the `secrets` template that is replaced by the rows of [`TOKENS`].
+const TOKENS_MARKER: &str = "`ax plugin new` inserts the token formats here.";
 
 struct Template {
     name: &'static str,
@@ -86,14 +90,15 @@ pub(super) fn run(args: &NewArgs) -> Result<(), CodedError> {
         .hint("choose a different directory"));
     }
     let cargo = include_str!("../templates/rust.toml").replace("NAME", &name);
+    let code = source_code(template, *lang);
     let sources = match lang {
-        Language::Rust => vec![("src/lib.rs", template.rust), ("Cargo.toml", &cargo)],
+        Language::Rust => vec![("src/lib.rs", &*code), ("Cargo.toml", &cargo)],
         Language::Python => vec![
-            ("app.py", template.python),
+            ("app.py", &*code),
             ("requirements.txt", include_str!("../templates/requirements.txt")),
         ],
         Language::Javascript => vec![
-            ("plugin.js", template.javascript),
+            ("plugin.js", &*code),
             ("host.d.ts", include_str!("../templates/host.d.ts")),
             ("package.json", include_str!("../templates/javascript.json")),
         ],
@@ -118,4 +123,20 @@ pub(super) fn run(args: &NewArgs) -> Result<(), CodedError> {
     line("  ax plugin test    # build the plugin and run tests/example.json");
     line("  ax plugin dev     # load it into a running `ax serve` on every save");
     Ok(())
+}
+
+/// Returns a template's code in one language, with the token formats filled in.
+fn source_code(template: &Template, language: Language) -> String {
+    let (code, comment, open, close) = match language {
+        Language::Rust => (template.rust, "    //", "    (", ")"),
+        Language::Python => (template.python, "    #", "    (", ")"),
+        Language::Javascript => (template.javascript, "  //", "  [", "]"),
+    };
+    let mut rows = Vec::new();
+    for TokenFormat { prefixes, min_length, punctuation, .. } in TOKENS {
+        for prefix in prefixes {
+            rows.push(format!("{open}{prefix:?}, {min_length}, {punctuation:?}{close},"));
+        }
+    }
+    code.replace(&format!("{comment} {TOKENS_MARKER}"), &rows.join("\n"))
 }

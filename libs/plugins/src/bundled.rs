@@ -16,3 +16,16 @@ pub(crate) fn all() -> impl Iterator<Item = Package> {
 pub(crate) fn has(digest: &str) -> bool {
     DIGESTS.lines().any(|line| line == digest)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bundled_filter_was_built_with_every_token_prefix() {
+        let binary = String::from_utf8_lossy(SECRETS);
+        for prefix in ax_syntax::secrets::TOKENS.iter().flat_map(|format| format.prefixes) {
+            assert!(binary.contains(prefix), "{prefix} is missing; run tests/plugins/bundle.sh");
+        }
+    }
+}

@@ -4,25 +4,9 @@ wit_bindgen::generate!({ world: "filter" });
 
 /// Files that are left out.
 const NAMES: [&str; 6] = [".env", ".netrc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519"];
-/// What a token begins with, the least length of its rest, and what that may have beside letters and digits.
-const TOKENS: [(&str, usize, &str); 17] = [
-    ("AKIA", 16, ""),
-    ("ASIA", 16, ""),
-    ("AIza", 35, "_-"),
-    ("axk_", 30, "_-"),
-    ("ghp_", 36, ""),
-    ("gho_", 36, ""),
-    ("ghu_", 36, ""),
-    ("ghr_", 36, ""),
-    ("ghs_", 36, "._-"),
-    ("github_pat_", 40, "_"),
-    ("glpat-", 20, "._-"),
-    ("npm_", 36, ""),
-    ("pypi-", 50, "_-"),
-    ("rk_live_", 20, ""),
-    ("sk_live_", 20, ""),
-    ("xoxb-", 20, "-"),
-    ("xoxp-", 20, "-"),
+/// The prefix of each token, the minimum length of the rest, and its punctuation, with a hyphen last.
+const TOKENS: &[(&str, usize, &str)] = &[
+    // `ax plugin new` inserts the token formats here.
 ];
 
 struct Plugin;

@@ -2,11 +2,13 @@
 
 // Files that are left out.
 const NAMES = [".env", ".netrc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519"];
+// The prefix of each token, the minimum length of the rest, and its punctuation, with a hyphen last.
+const TOKENS = [
+  // `ax plugin new` inserts the token formats here.
+];
 // The first group of each stays, and the second is the secret.
 const SECRETS = [
-  /\b(AKIA|ASIA)([A-Za-z0-9]{16,})/g,
-  /\b(gh[pousr]_|npm_)([A-Za-z0-9]{36,})/g,
-  /\b(AIza|axk_|github_pat_|glpat-|pypi-|[rs]k_live_|xox[bp]-)([\w.-]{20,})/g,
+  ...TOKENS.map(([prefix, length, signs]) => new RegExp(`\\b(${prefix})([A-Za-z0-9${signs}]{${length},})`, "g")),
   /(:\/\/[^\s/@:"']*:)([^\s/@"']+)@/g,
   /(-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----)((?=.{0,200}?[A-Za-z0-9+/]{40}).*?)(?:-----|$)/gs,
 ];

@@ -6,11 +6,13 @@ from wit_world import File, Span, Verdict, Verdict_Keep, Verdict_Redact, Verdict
 
 # Files that are left out.
 NAMES = {".env", ".netrc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519"}
+# The prefix of each token, the minimum length of the rest, and its punctuation, with a hyphen last.
+TOKENS = [
+    # `ax plugin new` inserts the token formats here.
+]
 # The group of each is the secret. They match bytes, since places count those.
 SECRETS = [
-    re.compile(rb"\b(?:AKIA|ASIA)([A-Za-z0-9]{16,})"),
-    re.compile(rb"\b(?:gh[pousr]_|npm_)([A-Za-z0-9]{36,})"),
-    re.compile(rb"\b(?:AIza|axk_|github_pat_|glpat-|pypi-|[rs]k_live_|xox[bp]-)([\w.-]{20,})"),
+    *(re.compile(rf"\b{prefix}([A-Za-z0-9{signs}]{{{length},}})".encode()) for prefix, length, signs in TOKENS),
     re.compile(rb"://[^\s/@:\"']*:([^\s/@\"']+)@"),
     re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----((?=.{0,200}?[A-Za-z0-9+/]{40}).*?)(?:-----|\Z)", re.DOTALL),
 ]
