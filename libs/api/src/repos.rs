@@ -170,7 +170,8 @@ pub struct SkippedFileBody {
     pub path: String,
     /// The branches that contain the file.
     pub branches: Vec<String>,
-    /// The reason why the text was skipped, such as `binary` or `too-large`.
+    /// The reason why the text was skipped, such as `binary` or `too-large`. A file with the reason
+    /// `parser-crash` is searchable as plain text.
     pub reason: String,
     /// Size of the file, in bytes.
     pub num_bytes: u64,

@@ -41,9 +41,10 @@ pub use table::{Rows, Table};
 pub use ax_coordination::UsageWatch;
 pub use ax_proto::cluster::{
     Assignment, BranchPosition, Cause, DrainRequest, GenerationEntry, GenerationState,
-    IngestCheckpoint, IngestProgress, IngestRequest, KeptState, Member, Overtaken, PendingEmission,
-    Published, PurgeOrder, PurgeReceipt, PurgeStart, PurgedContent, PurgedPath, RebuildProgress,
-    RebuildRequest, Registration, RepositoryFacts, Role, Schema, Shape, StreamMark,
+    IngestCheckpoint, IngestProgress, IngestRequest, KeptState, Member, Overtaken, ParserCrash,
+    PendingEmission, Published, PurgeOrder, PurgeReceipt, PurgeStart, PurgedContent, PurgedPath,
+    RebuildProgress, RebuildRequest, Registration, RepositoryFacts, Role, Schema, Shape,
+    StreamMark,
 };
 pub use ax_proto::connections::Connection;
 pub use ax_proto::jobs;

@@ -2,8 +2,8 @@
 
 use ax_proto::cluster::{
     Assignment, CheckpointMark, Deletion, DrainRequest, Generations, IngestCheckpoint,
-    IngestProgress, IngestRequest, KeptState, Member, Overtaken, Published, PurgeOrder,
-    PurgeReceipt, RebuildRequest, Registration, Role, Shape,
+    IngestProgress, IngestRequest, KeptState, Member, Overtaken, ParserCrash, Published,
+    PurgeOrder, PurgeReceipt, RebuildRequest, Registration, Role, Shape,
 };
 use ax_proto::{jobs::Job, plugins::PluginReport};
 
@@ -164,6 +164,13 @@ impl Record for PurgeReceipt {
     }
 }
 
+impl Record for ParserCrash {
+    const PREFIX: &'static str = "parser-crashes/";
+    fn id(&self) -> String {
+        self.fingerprint.clone()
+    }
+}
+
 impl Record for PluginReport {
     const PREFIX: &'static str = "plugins/";
     fn id(&self) -> String {
@@ -204,6 +211,7 @@ mod tests {
             Generations::PREFIX,
             Job::PREFIX,
             DrainRequest::PREFIX,
+            ParserCrash::PREFIX,
             PluginReport::PREFIX,
             PurgeOrder::PREFIX,
             PurgeReceipt::PREFIX,

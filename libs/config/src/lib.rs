@@ -316,8 +316,8 @@ pub struct QuerySection {
     /// Maximum number of queued requests. Each waits until its deadline at most, and additional
     /// requests are rejected with `AX-A008`.
     pub max_queued: u32,
-/// Lowers the built-in limits on the items that one request examines. 0 keeps them.
-pub work_limit: u32,
+    /// Lowers the built-in limits on the items that one request examines. 0 keeps them.
+    pub work_limit: u32,
     /// How long a client may stop reading a response before it is disconnected, in milliseconds.
     pub reader_timeout_ms: u64,
     /// Maximum total size of the responses that clients have not read yet, in bytes.
@@ -481,7 +481,8 @@ impl Default for QuerySection {
             ingest_grace_seconds: 30,
             scrub_bytes_per_second: 64 << 20,
             max_requests: 256,
-            max_queued: 4096, work_limit: 0,
+            max_queued: 4096,
+            work_limit: 0,
             reader_timeout_ms: 30_000,
             answer_bytes: 1 << 30,
             keep_alive_seconds: 3660,

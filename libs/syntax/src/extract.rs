@@ -9,6 +9,7 @@ use crate::grammar::Compiled;
 use crate::matches::{Matches, find};
 use crate::nest::nest;
 use crate::parser::parse;
+use crate::quarantine::guard;
 use crate::recovery::recover;
 use crate::rewrite::rewrite;
 use crate::scanners::scanner_for;
@@ -67,7 +68,7 @@ pub enum OutlineError {
     /// Parsing exceeded [`Budget::timeout`].
     #[error("the file took too long to parse")]
     TooSlow,
-    /// The parser returned no tree.
+    /// The text exceeds a limit of its grammar, or is [quarantined](crate::quarantine).
     #[error("the file could not be parsed")]
     ParseFailed,
 }
@@ -103,6 +104,14 @@ pub fn outline(
     if text.len() > budget.max_bytes || u32::try_from(text.len()).is_err() {
         return Err(OutlineError::TooBig);
     }
+    guard(text, || extract(language, text, budget))?
+}
+
+fn extract(
+    language: &Language,
+    text: &[u8],
+    budget: &Budget,
+) -> Result<Option<Outline>, OutlineError> {
     if let Some(scan) = scanner_for(language) {
         return Ok(Some(to_outline(scan(text), text)));
     }
@@ -120,7 +129,7 @@ pub fn outline(
 }
 
 fn read(compiled: &Compiled, text: &[u8], timer: &ThreadTimer) -> Result<Outline, OutlineError> {
-    let tree = parse(&compiled.language, text, timer)?;
+    let tree = parse(compiled.grammar, text, timer)?;
     let matches = find(compiled, &tree, text, timer)?;
     Ok(to_outline(recover(compiled, &tree, text, timer, matches), text))
 }

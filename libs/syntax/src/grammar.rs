@@ -6,6 +6,7 @@ use tree_sitter::Query;
 use tree_sitter_language::LanguageFn;
 
 use crate::Kind;
+use crate::parser::scanner_state::{PYTHON, RUBY, checked};
 
 macro_rules! grammars {
     ($($name:ident = $language:expr $(, $query:literal)?;)*) => {
@@ -18,7 +19,7 @@ macro_rules! grammars {
             #[cfg(test)]
             pub(crate) const ALL: &[Grammar] = &[$(Grammar::$name,)*];
 
-            pub(crate) fn language(self) -> LanguageFn {
+            fn unchecked(self) -> LanguageFn {
                 match self { $(Grammar::$name => $language,)* }
             }
 
@@ -69,6 +70,16 @@ grammars! {
 }
 
 impl Grammar {
+    /// Returns the grammar for tree-sitter. Parse with it only through [`crate::parser`].
+    pub(crate) fn language(self) -> tree_sitter::Language {
+        crate::parser::stack_limit::install();
+        match self {
+            Grammar::Python | Grammar::Starlark => checked::<PYTHON>(self.unchecked()),
+            Grammar::Ruby => checked::<RUBY>(self.unchecked()),
+            _ => self.unchecked().into(),
+        }
+    }
+
     /// Checks whether definitions come from [`c_family`](crate::c_family) instead of a query.
     pub(crate) fn is_c_family(self) -> bool {
         matches!(self, Grammar::C | Grammar::Cpp)
@@ -84,7 +95,7 @@ impl Grammar {
 /// A compiled grammar.
 #[derive(Debug)]
 pub(crate) struct Compiled {
-    pub language: tree_sitter::Language,
+    pub grammar: Grammar,
     pub query: Query,
     /// The role of each capture in the query, by capture index.
     pub roles: Vec<Role>,
@@ -125,11 +136,10 @@ pub(crate) enum Role {
 
 impl Compiled {
     fn new(grammar: Grammar) -> Self {
-        let language = tree_sitter::Language::new(grammar.language());
-        let query = Query::new(&language, grammar.query())
+        let query = Query::new(&grammar.language(), grammar.query())
             .expect("built-in queries are valid; a test compiles each one");
         let roles = query.capture_names().iter().map(|name| role(name)).collect();
-        Self { language, query, roles }
+        Self { grammar, query, roles }
     }
 }
 

@@ -10,7 +10,9 @@ use tree_sitter::{Node, TreeCursor};
 use crate::{
     Budget, Language,
     component::{grammar_for, parsed_text},
+    grammar::Grammar,
     parser::parse,
+    quarantine::guard,
     thread_timer::ThreadTimer,
 };
 
@@ -40,8 +42,11 @@ pub fn highlight(language: &Language, text: &[u8], budget: &Budget) -> Vec<Token
     let grammar =
         grammar_for(language, text).filter(|_| text.len() <= budget.max_bytes && !timer.is_over());
     let Some(grammar) = grammar else { return Vec::new() };
-    let text = &*parsed_text(language, text);
-    let Ok(tree) = parse(&grammar.language().into(), text, &timer) else { return Vec::new() };
+    guard(text, || find_tokens(grammar, &parsed_text(language, text), &timer)).unwrap_or_default()
+}
+
+fn find_tokens(grammar: Grammar, text: &[u8], timer: &ThreadTimer) -> Vec<Token> {
+    let Ok(tree) = parse(grammar, text, timer) else { return Vec::new() };
     let (mut cursor, mut tokens) = (tree.walk(), Vec::new());
     loop {
         let node = cursor.node();

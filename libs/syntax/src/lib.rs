@@ -1,4 +1,4 @@
-//! Detects languages and parses source files. Does no IO.
+//! Detects languages and parses source files. Does no IO, except to record crashes.
 //!
 //! - [`detect`] finds the [`Language`] of a file.
 //! - [`outline`] lists the definitions, comments and strings of a text. It uses tree-sitter, within a [`Budget`],
@@ -8,6 +8,7 @@
 //! - [`IdentifierRules`] finds the name at a position.
 //! - [`StructuralPattern`] finds and rewrites code by its syntax tree.
 //! - [`subwords`] splits identifiers into words.
+//! - [`quarantine`] keeps a text that crashed a parser from being parsed again.
 //! - [`secrets`] recognises credentials.
 
 mod c_family;
@@ -26,6 +27,7 @@ mod nest;
 pub mod notebook;
 mod outline_rows;
 mod parser;
+pub mod quarantine;
 mod recovery;
 mod rewrite;
 mod rules;

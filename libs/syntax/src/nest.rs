@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::ops::Range;
 
+use crate::c_family::MAX_NAME_BYTES;
 use crate::{Definition, Kind};
 
 /// A definition that a query or a scanner has found.
@@ -93,7 +94,8 @@ fn definition(one: &Found, parent: Option<&Found>, text: &[u8]) -> Option<Defini
         Kind::Function if in_type => Kind::Method,
         kind => kind,
     };
-    let container = one.container.as_ref().or(parent.map(|parent| &parent.name)).map(lossy_text);
+    let container = one.container.as_ref().or(parent.map(|parent| &parent.name));
+    let container = container.filter(|name| name.len() <= MAX_NAME_BYTES).map(lossy_text);
     let Range { start, end } = one.name;
     let (name, whole_end) = (lossy_text(&one.name), one.whole.end.max(end));
     Some(Definition { name, kind, start, end, whole_end, container })

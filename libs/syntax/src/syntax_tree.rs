@@ -4,6 +4,7 @@ use tree_sitter::Tree;
 
 use crate::component::{grammar_for, parsed_text};
 use crate::parser::parse;
+use crate::quarantine::guard;
 use crate::thread_timer::ThreadTimer;
 use crate::{Budget, Language, OutlineError};
 
@@ -24,6 +25,6 @@ pub fn syntax_tree(
     if text.len() > budget.max_bytes || u32::try_from(text.len()).is_err() {
         return Err(OutlineError::TooBig);
     }
-    let grammar = tree_sitter::Language::new(grammar.language());
-    parse(&grammar, &parsed_text(language, text), &ThreadTimer::start(budget.timeout)).map(Some)
+    let timer = ThreadTimer::start(budget.timeout);
+    guard(text, || parse(grammar, &parsed_text(language, text), &timer))?.map(Some)
 }

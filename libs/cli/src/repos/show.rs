@@ -36,7 +36,13 @@ pub async fn run(api: &Client, name: &str, as_json: bool) -> Result<(), ApiError
     }
     print_facts(&repo);
     excluded_lines(&repo).iter().for_each(line);
+    let (crashed, skipped): (Vec<_>, Vec<_>) =
+        skipped.into_iter().partition(|file| file.reason == "parser-crash");
     print_skipped(&skipped);
+    if !crashed.is_empty() {
+        line("\nFiles that crashed a parser (they are searchable as plain text):\n");
+        crashed.iter().for_each(|file| line(visible(&file.path)));
+    }
     Ok(())
 }
 

@@ -18,6 +18,7 @@ use crate::{
     util::bit_set::BitSet,
 };
 use ax_model::{DocKey, RepoName};
+use ax_syntax::quarantine;
 use std::sync::{Arc, OnceLock};
 
 /// Segments that are searched together, oldest first. Immutable, and cheap to clone.
@@ -88,8 +89,8 @@ impl Snapshot {
         self.parts.iter().map(|part| &part.segment)
     }
 
-    /// Lists up to `limit` files in `repo` that have no indexed text, in path order starting after
-    /// `after`. Also returns whether there are more.
+    /// Lists up to `limit` files in `repo` that have no indexed text or crashed a parser, in path
+    /// order starting after `after`. Also returns whether there are more.
     pub fn skipped(
         &self,
         repo: &RepoName,
@@ -265,7 +266,11 @@ impl LiveSegment {
         let mut num = 0;
         for doc in docs {
             let record = self.segment.docs.record(doc)?;
-            if let Some(reason) = record.skip {
+            let reason = match record.skip {
+                Some(reason) => Some(reason.as_str()),
+                None => self.has_crashed_parser(doc)?.then_some(quarantine::REASON),
+            };
+            if let Some(reason) = reason {
                 found.push(SkippedDoc {
                     path: keys.decode(record.key)?.path,
                     branches: self.branch_names(doc),
@@ -279,6 +284,11 @@ impl LiveSegment {
             }
         }
         Ok(())
+    }
+
+    fn has_crashed_parser(&self, doc: u32) -> Result<bool> {
+        Ok(quarantine::has_length(self.segment.docs.text(doc).len())
+            && quarantine::contains(&self.segment.text(doc)?))
     }
 
     fn view(&self, doc: u32) -> Result<FileView> {

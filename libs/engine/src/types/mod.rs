@@ -312,8 +312,9 @@ pub struct SkippedDoc {
     pub path: String,
     /// The branches that contain the file.
     pub branches: Vec<String>,
-    /// The reason the text was skipped.
-    pub reason: SkipReason,
+    /// The name of a [`SkipReason`], or [`ax_syntax::quarantine::REASON`] for a text that is indexed
+    /// but never parsed.
+    pub reason: &'static str,
     /// The size of the git blob in bytes.
     pub num_bytes: u64,
 }

@@ -17,7 +17,7 @@ mod json;
 pub use ax_syntax::notebook::{ENCODING, LANGUAGE};
 
 use crate::content::Text;
-use ax_syntax::find_language;
+use ax_syntax::{find_language, quarantine::guard};
 use json::{Cell, Notebook};
 
 const EXTENSION: &[u8] = b".ipynb";
@@ -33,7 +33,9 @@ pub fn convert(path: &[u8], text: Text) -> (Text, &'static str) {
     if !has_extension(path) {
         return (text, "");
     }
-    let Some(notebook) = Notebook::parse(&text.bytes) else { return (text, "") };
+    let Ok(Some(notebook)) = guard(&text.bytes, || Notebook::parse(&text.bytes)) else {
+        return (text, "");
+    };
     let language = kernel_language(&notebook);
     let mut script = String::new();
     for cell in notebook.all_cells() {

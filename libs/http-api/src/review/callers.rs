@@ -41,7 +41,8 @@ impl Review<'_> {
             .filter(|it| seen.insert(*it))
             .collect();
         let (navigator, cursor) = (self.call.navigator(), self.indexed_definition(old).await);
-        let max = self.call.root.limits().cap(MAX_REPOSITORIES); let mut is_cut = has_more || repos.len() > max;
+        let max = self.call.root.limits().cap(MAX_REPOSITORIES);
+        let mut is_cut = has_more || repos.len() > max;
         for repo in repos.into_iter().take(max) {
             let filter = ReferenceFilter {
                 language: old.language.to_owned(),

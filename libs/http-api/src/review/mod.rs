@@ -205,8 +205,10 @@ impl Review<'_> {
     /// Returns the first files that match, and whether there are more.
     async fn search(&self, query: String) -> Result<(Vec<FileMatch>, bool), CodedError> {
         let (root, timeout_ms) = (&self.call.root, self.time_left().as_millis() as u32);
-        let (limit, max_lines_per_file) =
-            (root.limits().max_limit.min(root.limits().cap(MAX_FILES) as u32), root.limits().max_lines_per_file);
+        let (limit, max_lines_per_file) = (
+            root.limits().max_limit.min(root.limits().cap(MAX_FILES) as u32),
+            root.limits().max_lines_per_file,
+        );
         let found = root
             .search_auxiliary(
                 &query,
@@ -219,7 +221,8 @@ impl Review<'_> {
     }
 
     fn truncate<T>(&self, items: &mut Vec<T>, limit: usize, what: &str) {
-        let limit = self.call.root.limits().cap(limit);if items.len() > limit {
+        let limit = self.call.root.limits().cap(limit);
+        if items.len() > limit {
             self.gap(Code::LimitReached, format!("only {limit} of the {} {what}", items.len()));
             items.truncate(limit);
         }

@@ -17,7 +17,7 @@ mod tree;
 
 use std::time::Duration;
 
-use ax_syntax::{Budget, Language, find_language, syntax_tree};
+use ax_syntax::{Budget, Language, find_language, quarantine, syntax_tree};
 
 use crate::model::{Dialect, Model};
 pub(crate) use bodies::Bodies;
@@ -37,6 +37,15 @@ pub(crate) fn model(
     if text.len() > MAX_BYTES {
         return None;
     }
+    quarantine::guard(text, || parse_and_lower(language, text, bodies, timeout)).ok()?
+}
+
+fn parse_and_lower(
+    language: &'static Language,
+    text: &[u8],
+    bodies: Bodies,
+    timeout: Duration,
+) -> Option<Model> {
     let text = String::from_utf8_lossy(text).into_owned();
     let budget = Budget { max_bytes: MAX_BYTES, timeout };
     let (dialect, lower) = rules(language, &text);

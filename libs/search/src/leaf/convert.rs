@@ -83,7 +83,7 @@ pub(super) fn skipped(doc: SkippedDoc) -> pb::SkippedFile {
     pb::SkippedFile {
         path: doc.path,
         branches: doc.branches,
-        reason: doc.reason.as_str().to_owned(),
+        reason: doc.reason.to_owned(),
         num_bytes: doc.num_bytes,
     }
 }

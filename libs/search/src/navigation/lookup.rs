@@ -46,7 +46,8 @@ enum Call {
 
 /// The blocking thread's access to the index.
 pub(super) struct ChannelLookup {
-    calls: mpsc::Sender<Call>, pub(super) limits: RequestLimits,
+    calls: mpsc::Sender<Call>,
+    pub(super) limits: RequestLimits,
     deadline: Instant,
 }
 
@@ -88,7 +89,8 @@ impl Session<'_> {
         let permit = resolvers.admission.enter(self.options.deadline).await?;
         let (cache, deadline) = (resolvers.cache.clone(), self.resolver_deadline);
         let (calls, mut pending) = mpsc::channel(1); // the thread waits for each result
-        let limits = self.root.limits();let thread = blocking(move || {
+        let limits = self.root.limits();
+        let thread = blocking(move || {
             let (_permit, lookup) = (permit, ChannelLookup { calls, limits, deadline });
             work(&Resolver::new(&lookup, &cache, deadline), &lookup)
         });

@@ -34,12 +34,15 @@ pub struct RequestLimits {
     pub held_answer_bytes: usize,
     /// Idle time after which a client is disconnected.
     pub reader_timeout: Duration,
-/// Lowers every limit that is passed to [`Self::cap`].
-pub work_limit: Option<NonZero<u32>>, }
+    /// Lowers every limit that is passed to [`Self::cap`].
+    pub work_limit: Option<NonZero<u32>>,
+}
 
 impl RequestLimits {
-/// Returns how many items a feature may examine. Leaving any out must be a gap or an error.
-pub fn cap(&self, built_in: usize) -> usize { self.work_limit.map_or(built_in, |limit| built_in.min(limit.get() as usize)) }
+    /// Returns how many items a feature may examine. Leaving any out must be a gap or an error.
+    pub fn cap(&self, built_in: usize) -> usize {
+        self.work_limit.map_or(built_in, |limit| built_in.min(limit.get() as usize))
+    }
 }
 
 impl Default for RequestLimits {
@@ -56,7 +59,8 @@ impl Default for RequestLimits {
             max_requests: 256,
             max_queued: 4096,
             held_answer_bytes: 1 << 30,
-            reader_timeout: Duration::from_secs(30), work_limit: None,
+            reader_timeout: Duration::from_secs(30),
+            work_limit: None,
         }
     }
 }

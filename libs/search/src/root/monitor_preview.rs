@@ -88,7 +88,8 @@ impl Root {
         let mut repos = self.searched_repositories(&query).await?;
         repos.retain(has_commits);
         repos.sort_by_key(|repo| Reverse(repo.committed_at_ms));
-        let max = self.limits().cap(PREVIEW_REPOSITORIES); if let Some(next) = repos.get(max) {
+        let max = self.limits().cap(PREVIEW_REPOSITORIES);
+        if let Some(next) = repos.get(max) {
             let reason = format!(
                 "only the {max} most recently changed of {} repositories were checked",
                 repos.len()

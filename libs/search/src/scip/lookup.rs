@@ -294,7 +294,8 @@ impl<'a> Lookup<'a> {
     }
 
     /// Shortens a list, and notes whether that left anything out.
-    pub fn truncate<T>(&self, all: &mut Vec<T>, len: usize) { let len = self.root.limits().cap(len);
+    pub fn truncate<T>(&self, all: &mut Vec<T>, len: usize) {
+        let len = self.root.limits().cap(len);
         self.is_limited.fetch_or(all.len() > len, Ordering::Relaxed);
         if all.len() > len {
             self.root.record_gap(

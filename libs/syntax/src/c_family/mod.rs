@@ -37,7 +37,7 @@ pub(crate) const NANOS_PER_BYTE: u64 = 8;
 const MAX_DEPTH: usize = 48;
 
 /// Longer names are ignored, because each member holds a copy of its container's name.
-const MAX_NAME_BYTES: usize = 512;
+pub(crate) const MAX_NAME_BYTES: usize = 512;
 
 /// Returns the outline of `text`, whose length must fit in 32 bits.
 pub(crate) fn outline(text: &[u8]) -> Outline {

@@ -44,7 +44,7 @@ pub(crate) fn find(
     for _ in 0..MAX_MACRO_DEPTH {
         for body in std::mem::take(&mut bodies) {
             // A body need not be code, so a failure only loses the definitions in it.
-            let tree = parse_parts(&compiled.language, text, &[body], timer);
+            let tree = parse_parts(compiled.grammar, text, &[body], timer);
             if let Ok((inner, more)) = tree.and_then(|tree| query(compiled, &tree, text, timer)) {
                 matches.found.extend(inner.found);
                 bodies.extend(more);

@@ -139,7 +139,7 @@ impl Recovery<'_> {
         let num_bytes = parts.iter().map(Range::len).sum();
         self.bytes_left =
             self.bytes_left.checked_sub(num_bytes).filter(|_| !self.timer.is_over())?;
-        let tree = parse_parts(&self.compiled.language, self.text, &parts, self.timer).ok()?;
+        let tree = parse_parts(self.compiled.grammar, self.text, &parts, self.timer).ok()?;
         let Matches { found, mut marks } =
             find(self.compiled, &tree, self.text, self.timer).ok()?;
         let (is_valid, end) = (!tree.root_node().has_error(), self.trimmed(range.clone()).end);

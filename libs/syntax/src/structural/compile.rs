@@ -2,11 +2,7 @@
 
 use super::dialect::Dialect;
 use crate::{parser::parse, thread_timer::ThreadTimer};
-use ast_grep_core::{
-    AstGrep, Language, Node, Pattern,
-    matcher::PatternNode,
-    tree_sitter::{LanguageExt, StrDoc},
-};
+use ast_grep_core::{AstGrep, Language, Node, Pattern, matcher::PatternNode, tree_sitter::StrDoc};
 use std::{collections::BTreeSet, time::Duration};
 
 /// ast-grep matches recursively, so the depth of a pattern must fit on the stack.
@@ -29,7 +25,7 @@ pub(super) fn compile(source: &str, dialect: Dialect) -> Option<Compiled> {
     for (before, after) in dialect.frames(&source).iter().filter_map(|frame| frame.split_once('…'))
     {
         let src = format!("{before}{source}{after}\n");
-        let tree = parse(&dialect.get_ts_language(), src.as_bytes(), &timer).ok()?;
+        let tree = parse(dialect.0, src.as_bytes(), &timer).ok()?;
         if is_deeper_than(&tree, MAX_DEPTH) {
             return None;
         }

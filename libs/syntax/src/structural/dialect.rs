@@ -141,6 +141,6 @@ impl Language for Dialect {
 
 impl LanguageExt for Dialect {
     fn get_ts_language(&self) -> tree_sitter::Language {
-        self.0.language().into()
+        self.0.language()
     }
 }

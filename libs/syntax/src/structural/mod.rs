@@ -11,11 +11,10 @@ use crate::{
     component::{grammar_for, parsed_text},
     grammar::Grammar,
     parser::parse_until,
+    quarantine::guard,
 };
 use ast_grep_core::{
-    AstGrep, Matcher, NodeMatch, Pattern,
-    matcher::MatcherExt,
-    tree_sitter::{LanguageExt, StrDoc},
+    AstGrep, Matcher, NodeMatch, Pattern, matcher::MatcherExt, tree_sitter::StrDoc,
 };
 use compile::Compiled;
 use dialect::{Dialect, METAVARIABLE};
@@ -109,22 +108,24 @@ impl StructuralPattern {
             })
         };
         let (mut waiting, mut num_visited) = (vec![parsed.root()], 0usize);
-        while let Some(node) = waiting.pop() {
-            num_visited += 1;
-            if num_visited.is_multiple_of(NODES_PER_CHECK) && is_due() {
-                return Err(OutlineError::TooSlow);
+        guard(text, || {
+            while let Some(node) = waiting.pop() {
+                num_visited += 1;
+                if num_visited.is_multiple_of(NODES_PER_CHECK) && is_due() {
+                    return Err(OutlineError::TooSlow);
+                }
+                if kinds.as_ref().is_none_or(|kinds| kinds.contains(node.kind_id().into()))
+                    && let Some(found) = pattern.match_node(node.clone())
+                {
+                    report(compiled, found);
+                } else {
+                    let first = waiting.len();
+                    waiting.extend(node.children().filter(|child| has_word(child.range())));
+                    waiting[first..].reverse();
+                }
             }
-            if kinds.as_ref().is_none_or(|kinds| kinds.contains(node.kind_id().into()))
-                && let Some(found) = pattern.match_node(node.clone())
-            {
-                report(compiled, found);
-            } else {
-                let first = waiting.len();
-                waiting.extend(node.children().filter(|child| has_word(child.range())));
-                waiting[first..].reverse();
-            }
-        }
-        Ok(())
+            Ok(())
+        })?
     }
 
     fn parse(
@@ -139,7 +140,7 @@ impl StructuralPattern {
         }
         let src = String::from_utf8(parsed_text(language, text).into_owned())
             .map_err(|_| OutlineError::ParseFailed)?;
-        let tree = parse_until(&Dialect(grammar).get_ts_language(), src.as_bytes(), &[], is_due)?;
+        let tree = guard(text, || parse_until(grammar, src.as_bytes(), &[], is_due))??;
         if self.repeats_variable && compile::is_deeper_than(&tree, MAX_COMPARED_DEPTH) {
             return Err(OutlineError::TooBig);
         }

@@ -56,8 +56,12 @@ pub(super) fn render(file: [&str; 3], text: &[u8]) -> Markup {
     }
 }
 
-/// Returns `None` if the document exceeds a limit.
+/// Returns `None` if the document exceeds a limit, or has crashed a parser.
 fn to_html(base: Base<'_>, text: &str) -> Option<String> {
+    ax_syntax::quarantine::guard(text.as_bytes(), || convert(base, text)).ok()?
+}
+
+fn convert(base: Base<'_>, text: &str) -> Option<String> {
     let options = Options::ENABLE_TABLES
         | Options::ENABLE_STRIKETHROUGH
         | Options::ENABLE_TASKLISTS

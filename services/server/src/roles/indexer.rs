@@ -42,6 +42,7 @@ pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
     let opened = start.finish(start.connect_with_changes(&config)).await?;
     let Some((connected, log)) = opened else { return Ok(()) };
     let Backends { cluster, store, .. } = connected;
+    super::parser_crashes::share(&cluster);
     let plugins = plugins::start(&config, &store, &cluster, &[World::Analyser]);
     let http = format!("http://{}", config.indexer.listen);
     let member = member(&config, Role::Indexer, "indexer", http);

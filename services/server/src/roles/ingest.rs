@@ -108,6 +108,7 @@ pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
     let opened = starting.finish(starting.connect_with_changes(&config)).await?;
     let Some((connected, log)) = opened else { return Ok(()) };
     let Backends { cluster, store, .. } = connected;
+    super::parser_crashes::share(&cluster);
     let plugins = plugins::start(&config, &store, &cluster, &[World::Filter]);
     let history = super::history::routes(&config, &cluster, &plugins);
     if !config.ingest.history_listen.is_empty() {

@@ -13,6 +13,7 @@ pub mod ingest;
 mod ingest_settings;
 mod kafka;
 pub mod ops;
+pub(crate) mod parser_crashes;
 pub mod plugins;
 pub mod process;
 pub mod profile;

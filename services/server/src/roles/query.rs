@@ -90,7 +90,8 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, CodedError> {
     let limits = &mut settings.limits;
     limits.max_timeout = limits.max_timeout.max(limits.default_timeout);
     limits.max_requests = section.max_requests as usize;
-    limits.max_queued = section.max_queued as usize; limits.work_limit = std::num::NonZero::new(section.work_limit);
+    limits.max_queued = section.max_queued as usize;
+    limits.work_limit = std::num::NonZero::new(section.work_limit);
     limits.reader_timeout = Duration::from_millis(section.reader_timeout_ms);
     limits.held_answer_bytes = usize::try_from(section.answer_bytes).unwrap_or(usize::MAX);
     // A response is built and then encoded as JSON, while clients are still reading other
@@ -201,6 +202,7 @@ pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
             async move { backends::changes(&config, shards).await.map_err(|error| error.fault) },
         )
     });
+    super::parser_crashes::share(&cluster);
     let plugins = Some(plugins::start(&config, &store, &cluster, &[World::Ranker, World::Command]));
     let settings = QueryConfig { plugins, ..settings(&config, &shape)? };
     let drain = on_drain(&cluster, &settings.node_id, &shutdown);

@@ -103,6 +103,7 @@ async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> 
     args.repos.extend(samples.iter().cloned());
     let mut work = JoinSet::new();
     start_coordinator(&config, &shared, &mut work, &shutdown);
+    roles::parser_crashes::share(&shared.cluster);
     let plugins = roles::plugins::start(&config, &shared.store, &shared.cluster, &World::ALL);
     start_indexer(&config, &shared, &plugins, &mut work, &shutdown);
     let SharedBackends { cluster, shape, store, log, embedded } = &shared;

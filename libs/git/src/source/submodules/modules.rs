@@ -18,6 +18,8 @@ use std::{
 
 /// Maximum size of a `.gitmodules` file, in bytes.
 const MAX_BYTES: u64 = 4 << 20;
+/// A submodule in a deeper directory is not read, which bounds the recursion of grafting.
+const MAX_PATH_DEPTH: usize = 256;
 
 /// A submodule in a tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,7 +39,7 @@ pub struct Module {
 pub fn modules(repo: &gix::Repository, root: ObjectId) -> Vec<Module> {
     let Some(file) = described(repo, root) else { return Vec::new() };
     let module = |name: &BStr| {
-        let path = file.path(name).ok()?;
+        let path = file.path(name).ok().filter(|it| it.split_str("/").count() <= MAX_PATH_DEPTH)?;
         let url = file.config().string_by("submodule", Some(name), "url").unwrap_or_default();
         let commit = commit_at(repo, root, path.as_bstr())?;
         let (name, url) = (name.to_str().ok()?.to_owned(), url.to_str_lossy().into_owned());

@@ -114,9 +114,11 @@ impl Root {
     }
 
     /// Returns the number of repositories, and of commits, that one request may read from git.
-pub(in crate::root) fn max_targets(&self) -> usize { self.limits().cap(MAX_REPOSITORIES) }
+    pub(in crate::root) fn max_targets(&self) -> usize {
+        self.limits().cap(MAX_REPOSITORIES)
+    }
 
-/// Selects the repositories in which git has to look up a value.
+    /// Selects the repositories in which git has to look up a value.
     fn repositories_to_ask(
         &self,
         matcher: &Matcher,
@@ -322,8 +324,7 @@ fn describe(revision: &str, found: &[Target], unknown: &[String], is_complete: b
 }
 
 fn too_many_commits(max: usize) -> CodedError {
-    let message =
-        format!("the query selects more than {max} revisions to read from git");
+    let message = format!("the query selects more than {max} revisions to read from git");
     CodedError::new(Code::QueryTooLarge, message)
         .in_field("q")
         .hint("select fewer tags or repositories")
@@ -332,7 +333,8 @@ fn too_many_commits(max: usize) -> CodedError {
 /// Returns the git repositories that a query can match. Fails if there are too many.
 pub(in crate::root) fn selected_repositories(
     mut repos: Vec<Repository>,
-    query: &Query, max: usize,
+    query: &Query,
+    max: usize,
 ) -> Result<Vec<Repository>, CodedError> {
     repos.retain(|repo| has_commits(repo) && may_search(&query.expr, &repo.name));
     if repos.len() <= max {

@@ -2,6 +2,7 @@
 //! the server goes on answering.
 
 mod disks;
+mod parser_crashes;
 mod requests;
 mod sources;
 mod starts;

@@ -34,7 +34,8 @@ async fn every_read_is_right_or_reports_a_gap_under_every_condition() {
 
 async fn check_that_every_operation_has_a_row(reader: &Reader) {
     let tools = reader.mcp("tools/list", json!({})).await;
-    let tools = tools["tools"].as_array().unwrap().iter().map(|tool| tool["name"].as_str().unwrap());
+    let tools =
+        tools["tools"].as_array().unwrap().iter().map(|tool| tool["name"].as_str().unwrap());
     let served: BTreeSet<_> = reader.operations.keys().map(String::as_str).chain(tools).collect();
     let rows = ROWS.iter().filter_map(|(request, _)| match request {
         Request::Api(name, _) | Request::Tool(name, _) => Some(*name),
@@ -93,7 +94,12 @@ async fn withheld_content(world: &World, reader: &Reader, table: &mut Table) {
     table.replaced.push(("markExcluded", ""));
     table.check("exclusion", reader, Expect::Complete).await;
 
-    for command in ["tag -d v3", "reset -q --hard HEAD~", "reflog expire --expire=now --all", "gc -q --prune=now"] {
+    for command in [
+        "tag -d v3",
+        "reset -q --hard HEAD~",
+        "reflog expire --expire=now --all",
+        "gc -q --prune=now",
+    ] {
         world.pay.git(&command.split(' ').collect::<Vec<_>>()).await.unwrap();
     }
     world.ax("purge pay --path settings.py --yes").await;
@@ -110,7 +116,11 @@ async fn shallow_clone(world: &World, reader: &Reader, table: &mut Table) {
         world.admin.wait_for_count("sym:nothing", 0, world::WITHIN).await.unwrap();
     };
     let source = format!("file://{}", world.pay.path().display());
-    world.pay.git(&["clone", "--bare", "--depth=2", "--no-single-branch", &source, "../shallow"]).await.unwrap();
+    world
+        .pay
+        .git(&["clone", "--bare", "--depth=2", "--no-single-branch", &source, "../shallow"])
+        .await
+        .unwrap();
     replace_with("shallow").await;
     table.check("shallow clone", reader, Expect::Gaps("shallow_clone")).await;
     replace_with("pay").await;
@@ -129,7 +139,13 @@ async fn missing_shards(world: &mut World, key: &str, table: &mut Table) {
         std::fs::rename(&segments, &hidden).unwrap();
         std::fs::remove_dir_all(world.cluster.data_of("query-3")).unwrap();
         world.cluster.spawn_again("query-3").unwrap();
-        table.check(&format!("shard {shard} missing"), &world.reader("query-3", key).await, Expect::Gaps("part of the index")).await;
+        table
+            .check(
+                &format!("shard {shard} missing"),
+                &world.reader("query-3", key).await,
+                Expect::Gaps("part of the index"),
+            )
+            .await;
         world.cluster.kill9("query-3").unwrap();
         std::fs::rename(&hidden, &segments).unwrap();
     }
@@ -157,9 +173,17 @@ impl Table {
         let (marks, mut gaps) = (regex::Regex::new("mark[A-Z][a-z]+").unwrap(), Vec::new());
         for (request, words) in ROWS {
             let (claim, text) = reader.read(*request).await;
-            let words = self.replaced.iter().fold((*words).to_owned(), |words, (old, new)| words.replace(old, new));
-            let absent: Vec<_> = words.split_whitespace().filter(|word| !text.contains(word)).collect();
-            let extra: BTreeSet<_> = marks.find_iter(&text).map(|found| found.as_str()).filter(|word| !words.contains(word)).collect();
+            let words = self
+                .replaced
+                .iter()
+                .fold((*words).to_owned(), |words, (old, new)| words.replace(old, new));
+            let absent: Vec<_> =
+                words.split_whitespace().filter(|word| !text.contains(word)).collect();
+            let extra: BTreeSet<_> = marks
+                .find_iter(&text)
+                .map(|found| found.as_str())
+                .filter(|word| !words.contains(word))
+                .collect();
             let is_right = claim == Claim::Complete && absent.is_empty() && extra.is_empty();
             let is_expected = match expect {
                 Expect::Complete => is_right,
@@ -176,12 +200,18 @@ impl Table {
             self.failures.extend(self.reveals(&text).then(|| format!("{condition}: {id}: {text}")));
         }
         println!("{condition}: {} of {} responses have gaps", gaps.len(), ROWS.len());
-        if let Expect::Gaps(cause) = expect && !gaps.iter().any(|text| text.contains(cause)) {
+        if let Expect::Gaps(cause) = expect
+            && !gaps.iter().any(|text| text.contains(cause))
+        {
             self.failures.push(format!("{condition}: no response reports {cause}"));
         }
     }
 
     fn reveals(&self, text: &str) -> bool {
-        self.replaced.iter().map(|(old, _)| *old).chain(["vault", "Vault"]).any(|word| text.contains(word))
+        self.replaced
+            .iter()
+            .map(|(old, _)| *old)
+            .chain(["vault", "Vault"])
+            .any(|word| text.contains(word))
     }
 }

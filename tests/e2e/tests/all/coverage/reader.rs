@@ -29,17 +29,24 @@ pub struct Reader {
 
 impl Reader {
     pub async fn new(api: Api, model: Model) -> Self {
-        let (description, mut operations) = (api.get_ok("/api/v1/openapi.json", &[]).await.unwrap(), BTreeMap::new());
+        let (description, mut operations) =
+            (api.get_ok("/api/v1/openapi.json", &[]).await.unwrap(), BTreeMap::new());
         for (path, methods) in description["paths"].as_object().unwrap() {
             for operation in methods.as_object().unwrap().values() {
-                operations.insert(operation["operationId"].as_str().unwrap().to_owned(), (path.clone(), operation.clone()));
+                operations.insert(
+                    operation["operationId"].as_str().unwrap().to_owned(),
+                    (path.clone(), operation.clone()),
+                );
             }
         }
         Self { api, model, operations, timeout: None }
     }
 
     pub async fn mcp(&self, method: &str, params: Value) -> Value {
-        let request = self.api.request(Method::POST, "/mcp").header("accept", "application/json, text/event-stream");
+        let request = self
+            .api
+            .request(Method::POST, "/mcp")
+            .header("accept", "application/json, text/event-stream");
         let body = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
         request.json(&body).send().await.unwrap().json::<Value>().await.unwrap()["result"].take()
     }
@@ -53,19 +60,25 @@ impl Reader {
                     says("Done."),
                 ]);
                 let (is_success, text) = self.operation(id, input).await;
-                let claim = if is_success && !text.contains("event: error") { api_claim(&text) } else { error_claim(&text) };
+                let claim = if is_success && !text.contains("event: error") {
+                    api_claim(&text)
+                } else {
+                    error_claim(&text)
+                };
                 (claim, format!("{text}{}", json!(self.model.requests())))
             }
             Request::Tool(name, arguments) => {
                 let arguments: Value = serde_json::from_str(arguments).unwrap();
-                let result = self.mcp("tools/call", json!({"name": name, "arguments": arguments})).await;
+                let result =
+                    self.mcp("tools/call", json!({"name": name, "arguments": arguments})).await;
                 let text = result["content"][0]["text"].as_str().unwrap().to_owned();
                 let has_gap = text.contains("complete=no") && text.contains("may be incomplete");
                 (claim(result["isError"] != true, has_gap, &text), text)
             }
             Request::Page(address) => {
                 let (is_success, text) = send(self.api.request(Method::GET, address)).await;
-                let has_gap = text.contains("are incomplete") || text.contains("results-incomplete");
+                let has_gap =
+                    text.contains("are incomplete") || text.contains("results-incomplete");
                 (claim(is_success, has_gap, &text), text)
             }
         }
@@ -77,7 +90,8 @@ impl Reader {
         if let Ok(body) = serde_json::from_str::<Value>(input) {
             return send(self.api.request(Method::POST, &path).json(&body)).await;
         }
-        let timeout = self.timeout.filter(|_| operation["parameters"].to_string().contains("timeout"));
+        let timeout =
+            self.timeout.filter(|_| operation["parameters"].to_string().contains("timeout"));
         let timeout = timeout.map(|time| format!("&timeout={time}")).unwrap_or_default();
         send(self.api.request(Method::GET, &format!("{path}?{input}{timeout}"))).await
     }
@@ -117,6 +131,11 @@ fn error_claim(text: &str) -> Claim {
     use ax_model::Code;
     let code = text.find("AX-").and_then(|at| Code::parse(&text[at..at + 7])).expect(text);
     let is_limit = matches!(code, Code::QueryTooLarge | Code::RewriteRefused);
-    let is_late_command = code == Code::CommandRefused && text.contains(Code::QueryDeadline.as_str());
-    if code.is_temporary() || is_limit || is_late_command || text.contains("shallow clone") { Claim::Gap } else { Claim::Refused }
+    let is_late_command =
+        code == Code::CommandRefused && text.contains(Code::QueryDeadline.as_str());
+    if code.is_temporary() || is_limit || is_late_command || text.contains("shallow clone") {
+        Claim::Gap
+    } else {
+        Claim::Refused
+    }
 }

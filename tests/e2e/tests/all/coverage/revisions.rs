@@ -7,7 +7,11 @@ use ax_e2e::standalone::Standalone;
 async fn found(server: &Standalone, query: &str) -> String {
     let answer = server.api().search_all(query).await.unwrap();
     let files = answer["files"].as_array().unwrap().iter();
-    let mut texts: Vec<_> = files.map(|file| file["lines"][0]["text"].as_str().or(file["history"]["subject"].as_str()).unwrap()).collect();
+    let mut texts: Vec<_> = files
+        .map(|file| {
+            file["lines"][0]["text"].as_str().or(file["history"]["subject"].as_str()).unwrap()
+        })
+        .collect();
     assert_eq!(answer["summary"]["num_files"], texts.len(), "{query}");
     texts.sort_unstable();
     texts.join(" ")
@@ -18,7 +22,9 @@ async fn exact_names_ranges_globs_and_alternatives_select_the_right_commits() {
     let folder = tempfile::tempdir().unwrap();
     let shop = repository(folder.path(), "shop", &[("same.py", "stable()\n")]).await;
     for number in 1..=4 {
-        if number == 4 { shop.branch("fix-domain").await.unwrap(); }
+        if number == 4 {
+            shop.branch("fix-domain").await.unwrap();
+        }
         shop.write("a.py", format!("call({number})\n")).unwrap();
         shop.commit(&format!("c{number}")).await.unwrap();
     }
@@ -29,7 +35,12 @@ async fn exact_names_ranges_globs_and_alternatives_select_the_right_commits() {
     other.git(&["branch", "upgrade-v1"]).await.unwrap();
     other.git(&["branch", "v2"]).await.unwrap();
     let server = serve(folder.path(), &[&other], &[]).await;
-    assert_eq!(ax(&server, &["repos", "add", shop.path().to_str().unwrap(), "--history", "all", "--wait"]).await.0, 0);
+    assert_eq!(
+        ax(&server, &["repos", "add", shop.path().to_str().unwrap(), "--history", "all", "--wait"])
+            .await
+            .0,
+        0
+    );
     server.api().wait_for_count("type:commit", 5, super::world::WITHIN).await.unwrap();
 
     for (query, expected) in [

@@ -15,7 +15,8 @@ use Request::{Api, Page, Tool};
 
 const USES: &str = "markCharge markExcluded markFiltered markPurged markShop markTill";
 const AT_V1: &str = "markCharge markExcluded markFiltered markOld";
-const CHANGES: &str = "markCharge markExcluded markFiltered markOld markPurged markFirst markSecond markThird";
+const CHANGES: &str =
+    "markCharge markExcluded markFiltered markOld markPurged markFirst markSecond markThird";
 const COMMITS: &str = "markFirst markSecond markThird";
 const FINDINGS: &str = "markShop markTill markLeak GitHub";
 

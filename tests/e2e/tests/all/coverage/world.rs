@@ -35,10 +35,17 @@ impl World {
             ("AX_QUERY__INGEST_GRACE_SECONDS", "3600"),
         ];
         let variables = variables.map(|(name, value)| (name, value.to_owned())).into();
-        let settings = Settings { variables, shards: 2, lease_ttl: Duration::from_secs(60), ..Settings::default() };
+        let settings = Settings {
+            variables,
+            shards: 2,
+            lease_ttl: Duration::from_secs(60),
+            ..Settings::default()
+        };
         let cluster = Cluster::start("coverage", settings).await.unwrap();
         let admin = cluster.api("query-1").unwrap().with_token(ADMIN_TOKEN).unwrap();
-        for (name, call, class) in [("shop", "Shop", "Card"), ("till", "Till", "Cash"), ("vault", "Vault", "Vault")] {
+        for (name, call, class) in
+            [("shop", "Shop", "Card"), ("till", "Till", "Cash"), ("vault", "Vault", "Vault")]
+        {
             let repo = GitRepo::init(cluster.repos().join(name), name).await.unwrap();
             repo.write("use.py", format!("{IMPORT}charge(1)  # mark{call}\n")).unwrap();
             repo.write("kind.py", format!("from pay.api import Gateway\nclass {class}Gateway(Gateway):  # mark{class}\n    pass\n")).unwrap();
@@ -50,15 +57,23 @@ impl World {
 
     /// Runs `ax` as the administrator. `$REPOS` stands for the directory of the repositories.
     pub async fn ax(&self, line: &str) {
-        let words: Vec<_> = line.split(' ').map(|word| word.replace("$REPOS", self.cluster.repos().to_str().unwrap())).collect();
-        let output = self.admin.command(&words.iter().map(String::as_str).collect::<Vec<_>>()).await.unwrap();
+        let words: Vec<_> = line
+            .split(' ')
+            .map(|word| word.replace("$REPOS", self.cluster.repos().to_str().unwrap()))
+            .collect();
+        let output = self
+            .admin
+            .command(&words.iter().map(String::as_str).collect::<Vec<_>>())
+            .await
+            .unwrap();
         assert!(output.status.success(), "{line}: {output:?}");
     }
 
     /// Creates a key for some repositories.
     pub async fn key(&self, repositories: &[&str]) -> String {
         let key = json!({"name": repositories[0], "scope": "search", "service": true, "repositories": repositories});
-        let created = self.admin.request(reqwest::Method::POST, "/api/v1/keys").json(&key).send().await;
+        let created =
+            self.admin.request(reqwest::Method::POST, "/api/v1/keys").json(&key).send().await;
         created.unwrap().json::<Value>().await.unwrap()["secret"].as_str().unwrap().to_owned()
     }
 
@@ -66,7 +81,13 @@ impl World {
         let api = self.cluster.api(node).unwrap().with_token(key).unwrap();
         let is_serving = async || {
             api.get_ok("/api/v1/me", &[]).await?;
-            let listed = api.request(reqwest::Method::POST, "/api/v1/x/none").json(&json!({})).send().await?.text().await?;
+            let listed = api
+                .request(reqwest::Method::POST, "/api/v1/x/none")
+                .json(&json!({}))
+                .send()
+                .await?
+                .text()
+                .await?;
             ensure!(listed.contains("lister"), "{listed}");
             Ok(())
         };
@@ -81,7 +102,12 @@ impl World {
 
     /// Waits until the files, the symbols and the history have this number of matches.
     pub async fn settled(&self, query: &str, count: u64) {
-        for (query, count) in [(query, count), (&format!("type:diff {query}"), count), ("sym:nothing", 0), ("type:commit nothing", 0)] {
+        for (query, count) in [
+            (query, count),
+            (&format!("type:diff {query}"), count),
+            ("sym:nothing", 0),
+            ("type:commit nothing", 0),
+        ] {
             self.admin.wait_for_count(query, count, WITHIN).await.unwrap();
         }
     }
@@ -115,7 +141,8 @@ async fn library(cluster: &Cluster) -> GitRepo {
 }
 
 pub async fn commit_settings(pay: &GitRepo, word: &str) {
-    pay.write("settings.py", format!("{IMPORT}charge(1)  # {word}\ncharge(2)\ncharge(3)\n")).unwrap();
+    pay.write("settings.py", format!("{IMPORT}charge(1)  # {word}\ncharge(2)\ncharge(3)\n"))
+        .unwrap();
     pay.commit("markThird").await.unwrap();
     pay.git(&["tag", "v3"]).await.unwrap();
 }

@@ -114,7 +114,9 @@ impl Person {
 }
 
 /// Installs the command `lister`, which prints the repository of each file that matches a query.
-pub async fn install_lister(api: &Api, token: &'static str) { Person { token, ..Person::new(api) }.install(guests::lister(), "lister@1.0.0").await; }
+pub async fn install_lister(api: &Api, token: &'static str) {
+    Person { token, ..Person::new(api) }.install(guests::lister(), "lister@1.0.0").await;
+}
 
 fn paths(answer: &Value) -> Vec<&str> {
     answer["files"].as_array().unwrap().iter().map(|it| it["path"].as_str().unwrap()).collect()
