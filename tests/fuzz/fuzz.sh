@@ -9,7 +9,7 @@ cd "$(dirname "$0")"
 seconds=${1:-60}
 shift || true
 targets=("$@")
-[[ ${#targets[@]} -gt 0 ]] || targets=(segment fold plan query)
+[[ ${#targets[@]} -gt 0 ]] || targets=(segment fold plan query c sql perl notebook codeowners scip date)
 cache=${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx}
 work=$cache/fuzz
 mkdir -p "$work"

@@ -12,6 +12,7 @@ mod emptied;
 mod facts;
 mod faults;
 mod folder_import;
+mod fuzz_corpus;
 mod git;
 mod history;
 mod history_search;

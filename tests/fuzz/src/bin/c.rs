@@ -1,0 +1,4 @@
+//! The target `c` (see `parsers.rs`).
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|data: &[u8]| ax_fuzz::parsers::c(data));

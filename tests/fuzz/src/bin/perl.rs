@@ -1,0 +1,4 @@
+//! The target `perl` (see `parsers.rs`).
+#![no_main]
+
+libfuzzer_sys::fuzz_target!(|data: &[u8]| ax_fuzz::parsers::perl(data));
