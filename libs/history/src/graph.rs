@@ -37,7 +37,9 @@ pub enum HistoryError {
 
 impl From<HistoryError> for CodedError {
     fn from(error: HistoryError) -> Self {
-        Self::new(Code::NoHistory, error.to_string())
+        let code =
+            if error == HistoryError::Timeout { Code::QueryDeadline } else { Code::NoHistory };
+        Self::new(code, error.to_string())
     }
 }
 

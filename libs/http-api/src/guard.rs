@@ -58,6 +58,14 @@ impl CallerContext {
         Ok(self)
     }
 
+    /// Returns a context with the same permissions and its own gaps.
+    pub fn detached(&self) -> Self {
+        Self {
+            state: HttpState { root: self.root.detached(), ..self.state.clone() },
+            caller: self.caller.clone(),
+        }
+    }
+
     /// Hides the repositories that must not be sent to a model.
     pub(super) async fn for_models(mut self) -> Result<Self, CodedError> {
         self.state.root = self.root.for_models().await?;

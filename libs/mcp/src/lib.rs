@@ -188,6 +188,8 @@ impl Toolbox for ReadOnlyTools {
         arguments: Value,
     ) -> ToolFuture<'a> {
         Box::pin(async move {
+            // A chat model calls several tools, and each reports only its own gaps.
+            let (caller, state) = (&state.root, &state.detached());
             let answer = match name {
                 "search_code" => search_code::run(state, read(arguments)?).await,
                 "read_file" => read_file::run(state, read(arguments)?).await,
@@ -203,6 +205,7 @@ impl Toolbox for ReadOnlyTools {
                 "blame_file" => blame_file::run(state, read(arguments)?).await,
                 _ => Err(CodedError::new(Code::NotFound, "unknown tool")),
             };
+            caller.record(state.root.gaps());
             answer.map_err(|fault| told(&fault))
         })
     }

@@ -10,7 +10,7 @@ use ax_engine::Letters;
 use ax_model::CodedError;
 use ax_proto::search::{FoundPath, PathQuestion};
 use ax_query_node_http::parse_repo_name;
-use ax_query_node_search::root::unknown_repository;
+
 use axum::response::Response;
 use maud::{Markup, html};
 

@@ -5,6 +5,7 @@ use super::{
     exports::exports,
 };
 use ax_api::history::FileDiff;
+use ax_proto::search::{GapKind, Missing, OmissionReason};
 use ax_syntax::OutlineError;
 
 #[derive(Default)]
@@ -47,6 +48,21 @@ impl ChangedFile {
 
     pub fn path(&self) -> &str {
         ax_api::patch::path(&self.diff)
+    }
+
+    pub fn is_source(&self) -> bool {
+        ax_syntax::detect(self.path(), b"").is_some_and(|language| language.has_definitions())
+    }
+
+    /// Checks whether `gap` is text of this file that has no definitions, and whose secrets ingest reports.
+    pub fn is_checked_despite(&self, gap: &Missing) -> bool {
+        gap.kind() == GapKind::Withheld
+            && gap.path == self.path()
+            && match self.diff.omission() {
+                OmissionReason::Redacted => true,
+                OmissionReason::Filtered => !self.is_source() && !self.diff.is_excluded,
+                _ => false,
+            }
     }
 
     pub fn lines(&self) -> impl Iterator<Item = ChangedLine<'_>> {

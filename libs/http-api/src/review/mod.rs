@@ -86,7 +86,11 @@ async fn report(
         }
     }
     // The remaining steps only advise, so their gaps cannot change the verdict.
-    body.conclusive = call.root.coverage().complete;
+    body.conclusive = call
+        .root
+        .gaps()
+        .iter()
+        .all(|gap| review.files.iter().any(|file| file.is_checked_despite(gap)));
     body.monitors = review.step("monitors", Box::pin(review.monitors(&diff))).await;
     body.reviewers = review.step("code owners", Box::pin(review.owners())).await;
     body.changed_code = review.step("tests", Box::pin(review.changed_code(&body.head))).await;
@@ -150,17 +154,12 @@ impl Review<'_> {
         base: &str,
     ) -> Result<Option<ChangedFile>, CodedError> {
         let (path, diff) = (file.path(), file.diff.clone());
-        let is_source = ax_syntax::detect(path, b"").is_some_and(|it| it.has_definitions());
+
         // A module called `testing` or `test.py` often has helpers that other repositories use.
         let is_test =
             ax_engine::is_test_path(&path.replace("testing", "_").replace("/test.py", "/_.py"));
-        let has_no_text_change = ["only line endings", "an image", "not text"]
-            .iter()
-            .any(|it| diff.omitted.contains(it));
-        if !diff.omitted.is_empty() && !has_no_text_change {
-            self.gap(Code::NoHistory, format!("{path} was not read: {}", diff.omitted));
-        }
-        if !is_source || !diff.omitted.is_empty() || is_test {
+
+        if !file.is_source() || !diff.omitted.is_empty() || is_test {
             return Ok(None);
         }
         let request = HistoryRequest {

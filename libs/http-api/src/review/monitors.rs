@@ -24,7 +24,14 @@ impl Review<'_> {
         let (repo, stop) = (self.history.repo.clone(), Stop::at(self.deadline));
         let (header, part) = (
             header(diff, &repo.default_branch),
-            DiffPart { files: self.files.iter().map(change).collect() },
+            DiffPart {
+                files: self
+                    .files
+                    .iter()
+                    .filter(|file| !file.diff.is_excluded)
+                    .map(change)
+                    .collect(),
+            },
         );
         ax_telemetry::blocking(move || {
             let (mut facts, mut names) = (RepositoryFacts::default(), Vec::new());

@@ -62,12 +62,18 @@ async fn summarise(
         reviewers: Vec::new(),
         ..body.clone()
     };
+    let is_excluded = |path: &String| {
+        files.iter().any(|file| {
+            file.diff.is_excluded && [&file.diff.old_path, &file.diff.new_path].contains(&path)
+        })
+    };
     shared.interface_changes.retain_mut(|change| {
         change.callers.retain(|caller| call.root.models().allows(&caller.repo));
-        !change.callers.is_empty()
+        !change.callers.is_empty() && !is_excluded(&change.path) && !is_excluded(&change.old_path)
     });
+    shared.changed_code.retain(|code| !is_excluded(&code.path));
     let mut lines = vec![shared.to_text()];
-    for ChangedFile { diff, .. } in files {
+    for ChangedFile { diff, .. } in files.iter().filter(|file| !file.diff.is_excluded) {
         lines.extend(patch::file_header(diff));
         let safe =
             diff.hunks.iter().filter(|hunk| !hunk.lines.iter().any(|line| secrets::is_in(line)));

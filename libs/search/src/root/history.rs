@@ -4,7 +4,10 @@ use super::Root;
 use async_trait::async_trait;
 use ax_common::dates;
 use ax_model::{Code, CodedError};
-use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Missing, Repository};
+use ax_proto::search::{
+    FileDiff, GapKind, HistoryPart, HistoryRequest, HistoryResponse, Missing, OmissionReason,
+    Repository,
+};
 use ax_query::Revision;
 
 /// Reads from the git repositories. Searches of indexed branches do not depend on it.
@@ -46,6 +49,11 @@ impl Root {
             ..gap
         };
         let result = self.inner.history.as_ref().ok_or_else(disabled)?.ask(request).await;
+        let result = if self.visibility.is_for_models {
+            result.and_then(without_excluded_files)
+        } else {
+            result
+        };
         match &result {
             Ok(response) => self.record(response_gaps(response).into_iter().map(|gap| {
                 let fault =
@@ -125,7 +133,41 @@ impl Root {
 fn response_gaps(response: &HistoryResponse) -> Vec<Missing> {
     let unreadable = |reason: &String| Missing { reason: reason.clone(), ..Missing::default() };
     let of_scan = response.scan.iter().flat_map(|scan| &scan.gaps).map(unreadable);
-    response.gaps.iter().cloned().chain(of_scan).collect()
+    let of_diff = response.diff.iter().flat_map(|diff| &diff.files).filter_map(omission_gap);
+    response.gaps.iter().cloned().chain(of_scan).chain(of_diff).collect()
+}
+
+fn omission_gap(file: &FileDiff) -> Option<Missing> {
+    let kind = match file.omission() {
+        _ if file.omitted.is_empty() => return None,
+        OmissionReason::SameText | OmissionReason::NotText => return None,
+        OmissionReason::Redacted | OmissionReason::Filtered | OmissionReason::Purged => {
+            GapKind::Withheld
+        }
+        OmissionReason::TooLarge => GapKind::Limit,
+        OmissionReason::Unreadable | OmissionReason::FilterFailed | OmissionReason::Unspecified => {
+            GapKind::Unreadable
+        }
+    };
+    let path = ax_api::patch::path(file).to_owned();
+    Some(Missing {
+        kind: kind.into(),
+        reason: format!("{path} was not read: {}", file.omitted),
+        path,
+        ..Missing::default()
+    })
+}
+
+/// People can open a file that the path rules exclude from searches, but a model does not receive it.
+fn without_excluded_files(mut response: HistoryResponse) -> Result<HistoryResponse, CodedError> {
+    const REASON: &str = "the file is excluded by the repository's path rules";
+    for file in
+        response.diff.iter_mut().flat_map(|diff| &mut diff.files).filter(|file| file.is_excluded)
+    {
+        (file.hunks, file.omitted) = (Vec::new(), REASON.to_owned());
+        file.set_omission(OmissionReason::Filtered);
+    }
+    if response.is_excluded { Err(no_history(REASON)) } else { Ok(response) }
 }
 
 /// Checks whether a repository is a git repository with at least one indexed commit.

@@ -126,9 +126,10 @@ impl Index<'_> {
 
     /// Returns the main reason why the index lacks commits that it should have.
     fn gap(&self, is_unread: bool) -> Option<(GapKind, String)> {
-        let HistoryProgress { is_complete, num_incomplete, .. } = *self.progress;
+        let HistoryProgress { is_complete, num_incomplete, is_shallow, .. } = *self.progress;
         if is_complete && !is_unread && num_incomplete == 0 {
-            return None;
+            let reason = "the repository is a shallow clone, and lacks older commits";
+            return is_shallow.then(|| (GapKind::ShallowClone, reason.to_owned()));
         }
         let progress =
             HistoryProgress { is_complete: is_complete && !is_unread, ..self.progress.clone() };

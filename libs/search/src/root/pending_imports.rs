@@ -62,6 +62,12 @@ impl PendingImports {
     pub(super) fn follow(&mut self, cluster: &ClusterView, read: Option<&VersionToken>) {
         let (registrations, registered) = cluster.registrations.changes(&mut self.registrations);
         let (progress, progressed) = cluster.progress.changes(&mut self.progress);
+        // A repository can be removed and added again between two searches. Its report then starts afresh.
+        for name in registered.iter().flatten() {
+            if progress.get(name).is_none_or(|row| row.emitted.is_none() && row.phase != "done") {
+                self.imported.remove(name);
+            }
+        }
         let is_lagging = read.is_some_and(|read| is_beyond(&self.settled, read));
         let changed = match registered.zip(progressed).filter(|_| !is_lagging) {
             Some((registered, progressed)) => [registered, progressed].concat(),

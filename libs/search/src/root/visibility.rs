@@ -22,18 +22,32 @@ pub struct Visibility {
     /// The key and the caller-specific purpose string for encrypting version tokens.
     seal: Option<(Encryptor, Arc<str>)>,
     is_concealed: bool,
+    /// Whether the results are sent to a model.
+    pub(super) is_for_models: bool,
     pub(super) audit: Option<Arc<dyn EmbeddingAudit>>,
 }
 
 impl Visibility {
     /// Returns full visibility, for internal use and for all callers when sign-in is disabled.
     pub fn everything() -> Self {
-        Self { readable: Readable::everything(), seal: None, is_concealed: false, audit: None }
+        Self {
+            readable: Readable::everything(),
+            seal: None,
+            is_concealed: false,
+            is_for_models: false,
+            audit: None,
+        }
     }
 
     /// Returns the visibility of a caller who may not read any repository.
     pub fn nothing() -> Self {
-        Self { readable: Readable::nothing(), seal: None, is_concealed: false, audit: None }
+        Self {
+            readable: Readable::nothing(),
+            seal: None,
+            is_concealed: false,
+            is_for_models: false,
+            audit: None,
+        }
     }
 
     /// Creates the visibility of the caller `holder`. If `is_concealed` is true, version tokens are
@@ -43,6 +57,7 @@ impl Visibility {
             readable,
             seal: Some((sealer, format!("version of {holder}").into())),
             is_concealed,
+            is_for_models: false,
             audit: None,
         }
     }
@@ -59,16 +74,17 @@ impl Root {
         Self { inner: self.inner.clone(), visibility, gaps: Arc::default() }
     }
 
-    /// Returns a root without the repositories that must not be sent to a model.
+    /// Returns a root without the repositories and files that must not be sent to a model.
     pub async fn for_models(&self) -> Result<Self, CodedError> {
+        let mut root =
+            self.with_visibility(Visibility { is_for_models: true, ..self.visibility.clone() });
         if self.models().settings.exclude.is_empty() {
-            return Ok(self.clone());
+            return Ok(root);
         }
-        let (all, _) = self.repository_names().await?;
+        let (all, _) = root.repository_names().await?;
         let allowed = all.iter().map(String::as_str).filter(|name| self.models().allows(name));
-        let readable = self.visibility.readable.narrowed(allowed);
-        let root = self.with_visibility(Visibility { readable, ..self.visibility.clone() });
-        root.record(self.gaps());
+        root.visibility.readable = self.visibility.readable.narrowed(allowed);
+
         Ok(root)
     }
 

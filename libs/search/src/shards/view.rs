@@ -4,7 +4,7 @@ use super::freshness::Freshness;
 use crate::segment_cache::OpenSegment;
 use ax_engine::{EngineError, Segment, Snapshot};
 use ax_model::{Code, Epoch, Generation, ManifestVersion, Offset, Rebuild, ShardId, now_ms};
-use ax_proto::search::{Missing, ShardAnswer};
+use ax_proto::search::ShardAnswer;
 use ax_store::Link;
 use std::{
     sync::{

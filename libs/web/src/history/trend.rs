@@ -16,9 +16,6 @@ use ax_query_node_http::history::read_trend;
 use axum::response::Response;
 use maud::{Markup, html};
 
-/// Maximum number of reasons for unknown points that are listed.
-const MAX_REASONS: usize = 5;
-
 /// Shows the trend of `q`, or only the form if `q` is empty.
 pub(crate) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let params = &visit.params;

@@ -35,6 +35,10 @@ pub(crate) enum Withheld {
     Excluded,
     #[error("that version of the file was purged")]
     Purged,
+    #[error(
+        "that version of the file may have been purged, because it was not authored after the purge"
+    )]
+    MaybePurged,
     #[error("that version of the file is excluded by a filter")]
     Filtered,
     #[error("that version of the file is not text")]
@@ -131,7 +135,9 @@ impl Withheld {
     pub fn skip_reason(&self) -> SkipReason {
         match self {
             // Older releases cannot open a segment with a new skip reason.
-            Self::Excluded | Self::Purged | Self::Filtered => SkipReason::Filtered,
+            Self::Excluded | Self::Purged | Self::MaybePurged | Self::Filtered => {
+                SkipReason::Filtered
+            }
             Self::NotText(reason) => *reason,
             Self::TooLarge { .. } => SkipReason::TooLarge,
             Self::Unreadable => SkipReason::Unreadable,
@@ -143,7 +149,7 @@ impl Withheld {
     pub fn omission(&self) -> OmissionReason {
         match self {
             Self::Excluded | Self::Filtered => OmissionReason::Filtered,
-            Self::Purged => OmissionReason::Purged,
+            Self::Purged | Self::MaybePurged => OmissionReason::Purged,
             Self::NotText(_) => OmissionReason::NotText,
             Self::TooLarge { .. } => OmissionReason::TooLarge,
             Self::Unreadable => OmissionReason::Unreadable,
@@ -159,7 +165,8 @@ impl Withheld {
                 format!("cannot read `{path}`: its git object is missing or corrupt")
             }
             Self::FilterFailed => format!("a filter failed on `{path}`"),
-            Self::FilterUnavailable(message) => message.clone(),
+            Self::MaybePurged => format!("`{path}`: {self}"),
+            Self::FilterUnavailable(_) => return Some(self.clone().into()),
             Self::Excluded
             | Self::Purged
             | Self::Filtered
@@ -172,6 +179,10 @@ impl Withheld {
 
 impl From<Withheld> for CodedError {
     fn from(reason: Withheld) -> Self {
-        Self::new(Code::NoHistory, reason.to_string())
+        let is_outage = matches!(reason, Withheld::FilterUnavailable(_));
+        Self::new(
+            if is_outage { Code::HistoryUnavailable } else { Code::NoHistory },
+            reason.to_string(),
+        )
     }
 }

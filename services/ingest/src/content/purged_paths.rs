@@ -8,6 +8,7 @@
 //! versions back in unknown commits, and older releases did not record them. Dates alone are not
 //! enough, because a clock can be ahead.
 
+use super::Withheld;
 use ax_history::{Graph, HistoryError};
 use ax_ingest_git::tree_diff::key_path;
 use ax_proto::cluster::PurgedContent;
@@ -36,9 +37,14 @@ impl<'a> PurgedPaths<'a> {
         Self { graph, purged, indexed: RefCell::default() }
     }
 
-    /// Checks whether to withhold `blob`, which is at `path` in one of `commits`.
-    pub fn withholds(&self, commits: &[ObjectId], path: &[u8], blob: ObjectId) -> Result<bool> {
-        let Some(at_ms) = self.purged_at_ms(path) else { return Ok(false) };
+    /// Returns the reason to withhold `blob`, which is at `path` in one of `commits`.
+    pub fn withholds(
+        &self,
+        commits: &[ObjectId],
+        path: &[u8],
+        blob: ObjectId,
+    ) -> Result<Option<Withheld>> {
+        let Some(at_ms) = self.purged_at_ms(path) else { return Ok(None) };
         let (mut next, mut seen) = (commits.to_vec(), HashSet::new());
         let mut is_found = false;
         while let Some(commit) = next.pop() {
@@ -46,18 +52,18 @@ impl<'a> PurgedPaths<'a> {
                 continue;
             }
             if self.existed(commit, at_ms)? {
-                return Ok(true);
+                return Ok(Some(Withheld::Purged));
             }
             // A rebased commit has an old author date, which matters only for its own versions.
             let parents = self.graph.parents(commit)?;
             let has_blob = |id: &ObjectId| self.graph.blob_at(*id, path) == Ok(Some(blob));
             if !parents.iter().any(has_blob) && !self.is_dated_later(commit, at_ms)? {
-                return Ok(true);
+                return Ok(Some(Withheld::MaybePurged));
             }
             is_found = true;
             next.extend(parents);
         }
-        Ok(!is_found)
+        Ok((!is_found).then_some(Withheld::Purged))
     }
 
     /// Checks whether a commit is later than the purge of `path`, or else than the last purge.

@@ -183,11 +183,13 @@ impl<'a> ContentReader<'a> {
         blob: ObjectId,
         max_bytes: u64,
     ) -> Result<Vec<u8>, Withheld> {
-        if self.policy.is_purged(blob)
-            || self.purged_paths.withholds(commits, path, blob).map_err(|_| Withheld::Unreadable)?
-        {
+        if self.policy.is_purged(blob) {
             return Err(Withheld::Purged);
         }
+        self.purged_paths
+            .withholds(commits, path, blob)
+            .map_err(|_| Withheld::Unreadable)?
+            .map_or(Ok(()), Err)?;
         if self.size(blob) > max_bytes {
             return Err(Withheld::TooLarge { max_bytes });
         }

@@ -8,6 +8,7 @@ use gix::bstr::ByteSlice;
 /// the old version has no text, all lines count as added.
 pub(crate) fn redacted_additions(old: Option<&Shown>, new: &Shown) -> Vec<RedactedLines> {
     let visible: &[u8] = match &new.content {
+        Ok(_) if old.is_some_and(|old| old.is_image || old.content.is_err()) => &[], // the diff has no hunks
         Ok(text) if !text.is_redacted => return Vec::new(),
         Ok(text) => &text.bytes,
         Err(_) => &[],

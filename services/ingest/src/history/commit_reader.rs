@@ -245,13 +245,14 @@ impl<'a> CommitReader<'a> {
             };
             texts.push(match self.texts.searchable(revision, entry) {
                 Ok(text) => Some(text),
-                Err(Withheld::Purged) if side == 1 => {
+                Err(reason @ (Withheld::Purged | Withheld::MaybePurged)) if side == 1 => {
+                    outcome.is_incomplete |= matches!(reason, Withheld::MaybePurged);
                     outcome.predates_purge |= !self.texts.policy.is_purged(entry.id);
                     return Ok(None);
                 }
                 // The first version after a purge adds all its lines. A successor from before the
                 // purge must not, because its unchanged lines may be the purged ones.
-                Err(Withheld::Purged) => {
+                Err(Withheld::Purged | Withheld::MaybePurged) => {
                     is_hidden |= versions[1].is_none()
                         || !self.texts.is_after_purge(revision.commits[0], &entry.path);
                     Some(Text::default())

@@ -47,7 +47,11 @@ impl Reader<'_> {
         let mut base = self.commit(&self.request.base)?;
         let found = ax_history::divergence(&self.graph, base, head)?;
         if self.request.merge_base {
-            let reason = "the revisions have no common ancestor; compare them directly";
+            let reason = if matches!(self.repo.shallow_commits(), Ok(Some(_))) {
+                "the revisions have no common ancestor in this shallow clone"
+            } else {
+                "the revisions have no common ancestor; compare them directly"
+            };
             base = found.merge_base.ok_or_else(|| lacks(reason))?;
         }
         Ok((Some(base), found.commits))

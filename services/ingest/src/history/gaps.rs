@@ -51,7 +51,8 @@ impl Reader<'_> {
     /// Returns a gap if the response could differ in a full clone.
     pub(super) fn shallow_gap(&self, response: &HistoryResponse) -> Option<Missing> {
         let boundary = self.repo.shallow_commits().ok()??;
-        let is_boundary = |commit: &Commit| boundary.iter().any(|id| id.to_string() == commit.id);
+        let is_boundary =
+            |commit: &Commit| self.object_id(&commit.id).is_some_and(|id| boundary.contains(&id));
         let revision = &self.request.commit;
         let is_affected = match self.request.part() {
             HistoryPart::Log => response.next.is_empty(),

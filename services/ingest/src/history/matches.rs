@@ -1,10 +1,14 @@
 //! Matches a monitor's query against commits that are read from git, for previews and messages.
 
-use super::{CommitReader, Comparison, Reader, lacks};
+use super::{
+    CommitReader, Comparison, Reader,
+    gaps::{gap, shallow_clone},
+    lacks,
+};
 use ax_engine::{CommitMatcher, CommitSource, EngineError, SearchOptions, Stop};
 use ax_history::Head;
-use ax_model::{CodedError, RepositoryFacts, copy_facts};
-use ax_proto::search::{HistoryResponse, Scan};
+use ax_model::{Code, CodedError, RepositoryFacts, copy_facts};
+use ax_proto::search::{GapKind, HistoryResponse, Scan};
 
 impl Reader<'_> {
     pub(super) fn matches(&self, filter: &crate::Filter) -> Result<HistoryResponse, CodedError> {
@@ -43,10 +47,19 @@ impl Reader<'_> {
             (SearchOptions { max_lines_per_file, ..Default::default() }, Stop::at(self.deadline));
         let failed = |error: EngineError| lacks(&error.to_string());
         let mut matcher = CommitMatcher::new(&search.query, options, &stop).map_err(failed)?;
-        let mut scan = Scan::default();
+        let (mut scan, mut gaps, num_commits) = (Scan::default(), Vec::new(), commits.len());
         for (branches, id) in commits {
             let found = reader.header(id, branches).and_then(|header| {
                 let changes = reader.changes(id, &header.branches, Comparison::Effective)?;
+                let short = id.to_hex_with_len(12);
+                gaps.extend(changes.is_shallow.then(shallow_clone));
+                gaps.extend(changes.is_incomplete.then(|| {
+                    gap(
+                        GapKind::Unreadable,
+                        Code::NoHistory,
+                        format!("some changes of commit {short} are too large or cannot be read"),
+                    )
+                }));
                 let source = CommitSource {
                     repo: &repository.name,
                     facts,
@@ -56,11 +69,16 @@ impl Reader<'_> {
                 matcher.find(source, &header, changes.parts.iter().map(Ok)).map_err(failed)
             });
             if stop.is_due() {
+                let reason = format!(
+                    "the time limit expired after {} of {num_commits} commits",
+                    scan.num_candidates
+                );
+                gaps.push(gap(GapKind::Timeout, Code::QueryDeadline, reason));
                 break;
             }
             scan.files.extend(found?);
             scan.num_candidates += 1;
         }
-        Ok(HistoryResponse { scan: Some(scan), ..Default::default() })
+        Ok(HistoryResponse { scan: Some(scan), gaps, ..Default::default() })
     }
 }

@@ -175,7 +175,10 @@ fn find(
             return Ok(Some(found.id));
         }
         if began.elapsed() >= limit {
-            return Err(lacks(&format!("the history is too long to search within {limit:?}")));
+            return Err(CodedError::new(
+                ax_model::Code::QueryDeadline,
+                format!("the history is too long to search within {limit:?}"),
+            ));
         }
     }
     Ok(None)

@@ -6,20 +6,23 @@ use super::{
 };
 use ax_history::{Counter, Entry, Timeline, Totals};
 use ax_model::{CodedError, ContentHash};
-use ax_proto::search::{HistoryResponse, Trend, TrendPoint};
+use ax_proto::search::{GapKind, HistoryResponse, Trend, TrendPoint};
 use gix::ObjectId;
 use prost::Message as _;
 
 impl Reader<'_> {
     pub(super) fn trend(&self) -> Result<HistoryResponse, CodedError> {
         let (commit, parsed) = (self.commit(&self.request.commit)?, self.parsed_search()?);
-        let mut trend = Trend::default();
+        let (mut trend, mut gaps) = (Trend::default(), Vec::new());
         if let Err(error) = self.add_points(&parsed, commit, &mut trend.points)
             && self.graph.check_deadline().is_ok()
         {
+            let is_shallow = error == ax_history::HistoryError::Shallow.into();
+            let kind = if is_shallow { GapKind::ShallowClone } else { GapKind::Unspecified };
+            gaps.push(super::gaps::gap(kind, error.code, &error.message));
             trend.gap = error.message;
         }
-        Ok(HistoryResponse { trend: Some(trend), ..Default::default() })
+        Ok(HistoryResponse { trend: Some(trend), gaps, ..Default::default() })
     }
 
     fn add_points(

@@ -126,7 +126,7 @@ fn was_checked(push: &Push, reader: &CommitReader<'_>, branch: &str, parts: &[Di
 
 /// Returns why some of a commit's changes cannot be checked.
 fn gap(id: ObjectId, changes: &Changes, is_dropped: bool) -> Option<String> {
-    let reason = if changes.is_incomplete {
+    let reason = if changes.is_incomplete && !changes.predates_purge {
         "is too large, or has files that cannot be read"
     } else if changes.is_shallow && !is_dropped {
         "has unknown changes, because the shallow clone lacks its parent"

@@ -316,8 +316,10 @@ impl Emission<'_> {
         // compare-and-set fails if the checkpoint has changed since the intent was saved.
         let revision = self.deps.records.save(self.sign(done), revision).await?;
         progress.lacks(incomplete::describe(&self.snapshot, &unreadable));
-        progress
-            .emitted_files(&token.to_string(), self.known.complete.is_none() || self.known.lost);
+        // A removal leaves a complete state without branches.
+        let was_empty =
+            self.known.complete.as_ref().is_none_or(|(state, _)| state.branches.is_empty());
+        progress.emitted_files(&token.to_string(), was_empty || self.known.lost);
         progress.enter(Phase::Done, &token.to_string());
         let report = SyncReport {
             outcome: Outcome::Emitted,

@@ -4,7 +4,7 @@ use crate::IngestConfig;
 use ax_ingest_git::{
     SourceConfig,
     progress::Phase,
-    source::{GitRepo, SnapshotOptions, tags},
+    source::{GitRepo, SnapshotOptions},
     state::Limits,
 };
 use ax_proto::cluster::Registration;

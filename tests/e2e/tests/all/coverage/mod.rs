@@ -29,7 +29,7 @@ async fn every_read_is_right_or_reports_a_gap_under_every_condition() {
     world.cluster.kill9("ingest").unwrap();
     table.check("ingest down", &reader, Expect::Gaps("AX-A026")).await;
     missing_shards(&mut world, &key, &mut table).await;
-    assert!(table.failures.is_empty(), "{}", table.failures.join("\n\n"));
+    assert!(table.failures.is_empty(), "{}", table.failures.join("\n"));
 }
 
 async fn check_that_every_operation_has_a_row(reader: &Reader) {
@@ -103,6 +103,14 @@ async fn withheld_content(world: &World, reader: &Reader, table: &mut Table) {
         world.pay.git(&command.split(' ').collect::<Vec<_>>()).await.unwrap();
     }
     world.ax("purge pay --path settings.py --yes").await;
+    let second = ax_model::now_ms() / 1000;
+    let is_later = async || {
+        anyhow::ensure!(ax_model::now_ms() / 1000 > second);
+        Ok(())
+    };
+    ax_harness::eventually(world::WITHIN, "git dates a commit after the purge", is_later)
+        .await
+        .unwrap();
     commit_settings(&world.pay, "markClean").await;
     world.settled("markClean", 1).await;
     table.replaced.push(("markPurged", "markClean"));
@@ -191,7 +199,11 @@ impl Table {
                 Expect::Nothing => claim != Claim::Gap && !marks.is_match(&text),
             };
             if !is_expected || self.reveals(&text) {
-                self.failures.push(format!("{condition}: {request:?} is {claim:?}, lacks {absent:?} and has {extra:?}:\n{text:.2000}"));
+                let failure = format!(
+                    "{condition}: {request:?} is {claim:?}, lacks {absent:?} and has {extra:?}"
+                );
+                println!("{failure}:\n{text:.2000}");
+                self.failures.push(failure);
             }
             gaps.extend((claim == Claim::Gap).then_some(text));
         }

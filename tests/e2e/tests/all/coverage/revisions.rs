@@ -66,7 +66,7 @@ async fn exact_names_ranges_globs_and_alternatives_select_the_right_commits() {
         (&["search", "sym:nothing rev:v1"], 2, "v1 of shop was not searched"),
         (&["search", "type:diff call repo:other"], 2, "history is not indexed"),
         (&["search", "type:diff call|ring"], 1, "As a regular expression, 4 commits"),
-        (&["search", "repo:shop stable or call"], 0, "repo:shop (stable or call)"),
+        (&["search", "repo:shop stable or call"], 0, "(stable or call)"),
         (&["rewrite", "call($A)", "ring($A)", "--filter", "repo:shop branch:main"], 0, "+ring(3)"),
         (&["monitors", "add", "a", "call branch:main"], 0, "^main$"),
         (&["monitors", "add", "b", "call|ring"], 0, "As a regular expression"),
