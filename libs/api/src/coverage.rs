@@ -114,7 +114,15 @@ impl Gap {
             _ if self.shard.is_none() => return self.message.clone(),
             (_, Some(Code::SymbolsLag)) => "the symbols of some files are still being indexed",
             (_, Some(Code::AnalysisLag)) => "some files have not been analysed yet",
-            (_, Some(Code::NoHistory | Code::IngestDown | Code::OlderRelease)) => &self.message,
+            (
+                _,
+                Some(
+                    Code::NoHistory
+                    | Code::HistoryUnavailable
+                    | Code::IngestDown
+                    | Code::OlderRelease,
+                ),
+            ) => &self.message,
             (GapKind::Timeout, _) => "the deadline expired before all files were searched",
             (GapKind::OutOfDate, _) => "recent changes are missing from part of the index",
             (GapKind::Unavailable | GapKind::Unreadable, _) => "part of the index is unavailable",

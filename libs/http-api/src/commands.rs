@@ -10,7 +10,7 @@ use ax_plugins::{
     interface::{Answer, Found, Input, Line, Output},
     sandbox::Cause,
 };
-use ax_proto::search::{FileMatch, Missing, SearchOptions};
+use ax_proto::search::{FileMatch, SearchOptions};
 use ax_query_node_search::root::Root;
 use ax_telemetry::in_background;
 use axum::{Json, extract::Request};
@@ -100,13 +100,8 @@ fn searcher(root: Root, slot: Slot) -> Searcher {
         };
         let late = |_| Err(CodedError::new(Code::QueryDeadline, "the search timed out"));
         let answer = runtime.block_on(searching).unwrap_or_else(late).map_err(|fault| {
-            // The plugin may ignore the error.
-            let gap = Missing {
-                code: fault.code.to_string(),
-                reason: fault.message.clone(),
-                ..Missing::default()
-            };
-            root.record(fault.code.is_temporary().then_some(gap));
+            root.record_failure(&fault); // the plugin may ignore the error
+
             fault.to_string()
         })?;
         let is_whole = answer.summary.is_some_and(|it| !it.more && !it.partial);

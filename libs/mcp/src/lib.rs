@@ -205,6 +205,11 @@ impl Toolbox for ReadOnlyTools {
                 "blame_file" => blame_file::run(state, read(arguments)?).await,
                 _ => Err(CodedError::new(Code::NotFound, "unknown tool")),
             };
+            if let Err(fault) = &answer
+                && state.root.gaps().is_empty()
+            {
+                caller.record_failure(fault);
+            }
             caller.record(state.root.gaps());
             answer.map_err(|fault| told(&fault))
         })

@@ -144,7 +144,10 @@ pub(super) async fn why_nothing(root: &Root, filters: &[(&'static str, Atom)]) -
             |path: &str| largest.iter().any(|file| file.repo == repo && file.path == path);
         let matters =
             |reason: &str| largest.len() <= NAMED || !matches!(reason, "binary" | "symlink");
-        let skipped = skipped.iter().filter(|it| matters(&it.reason) && is_searched(&it.path));
+        // The text of a file that crashed a parser is searched like any other.
+        let skipped = skipped.iter().filter(|it| {
+            it.reason != "parser-crash" && matters(&it.reason) && is_searched(&it.path)
+        });
         named.extend(skipped.map(|it| format!("{repo}:{} ({})", it.path, it.reason)));
     }
     let named: Vec<String> = named.into_iter().take(NAMED).collect();

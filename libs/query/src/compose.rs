@@ -6,7 +6,10 @@ use crate::glob::{glob_to_regex, rooted_glob_to_regex};
 use crate::pattern::{BadRegex, ParsedRegex};
 use crate::{Atom, Expr, LangFilter, Limits, Matcher, MatcherSyntax, OutputOptions, Pattern};
 use crate::{CaseMode, PatternSyntax, Query, QueryError, QueryErrorKind, QuerySpan};
-use regex_syntax::escape;
+use regex_syntax::{
+    escape,
+    hir::{Hir, HirKind, Look},
+};
 
 impl Pattern {
     /// Creates a pattern that matches `text` literally.
@@ -138,6 +141,20 @@ impl Query {
         if crate::parse(&text, &limits).as_ref() == Ok(self) { text } else { self.to_string() }
     }
 
+    /// Converts each `sym:` condition to a search for its name in the text. Returns `None` if there is none.
+    pub fn with_symbols_as_text(&self) -> Option<Self> {
+        self.atoms().iter().find(|(atom, _)| matches!(atom, Atom::Sym { .. }))?;
+        crate::suggestions::replaced(self, &|atom| {
+            let Atom::Sym { pattern, .. } = atom else { return None };
+            let qualified = crate::QualifiedName::of(pattern);
+            let name = qualified.as_ref().map_or(pattern, |name| name.candidates());
+            let regex = without_anchors(name.hir());
+            let pattern =
+                Pattern::regex(&regex.to_string()).or_else(|_| Pattern::regex(".")).ok()?;
+            Some(Atom::Text { pattern, field: crate::Field::Content })
+        })
+    }
+
     /// Converts the query to a search for symbol definitions whose names contain its words, with
     /// the same filters. The result always has a top-level `sym:` condition, so that an index can
     /// find the symbols.
@@ -150,5 +167,24 @@ impl Query {
         let needed = names.expr.needed_of_names().and_then(|regex| Pattern::regex(&regex).ok());
         let needed = needed.or_else(|| Pattern::regex(".").ok());
         names.and(needed.map(|pattern| Atom::Sym { pattern, kinds: Vec::new() }))
+    }
+}
+
+/// Replaces the anchors at the ends of a name with word boundaries, so that the name matches within a line.
+fn without_anchors(regex: &Hir) -> Hir {
+    match regex.kind() {
+        HirKind::Look(Look::Start | Look::StartLF | Look::StartCRLF) => {
+            Hir::look(Look::WordStartHalfAscii)
+        }
+        HirKind::Look(Look::End | Look::EndLF | Look::EndCRLF) => Hir::look(Look::WordEndHalfAscii),
+        HirKind::Capture(group) => without_anchors(&group.sub),
+        HirKind::Repetition(repeated) => {
+            Hir::repetition(repeated.with(without_anchors(&repeated.sub)))
+        }
+        HirKind::Concat(parts) => Hir::concat(parts.iter().map(without_anchors).collect()),
+        HirKind::Alternation(parts) => {
+            Hir::alternation(parts.iter().map(without_anchors).collect())
+        }
+        _ => regex.clone(),
     }
 }

@@ -140,6 +140,8 @@ impl Matcher {
         let expression = match syntax {
             MatcherSyntax::Glob => glob_to_regex(&source).map_err(MatcherError::Glob)?,
             MatcherSyntax::Regex => source.clone(),
+            // A range is also a regex for branches, which a search of files uses.
+            MatcherSyntax::Revision if source.contains("..") => source.clone(),
             MatcherSyntax::Set | MatcherSyntax::Revision => crate::sets::MATCHES_NOTHING.to_owned(),
             MatcherSyntax::Literal => {
                 match source.strip_prefix('/').filter(|rest| !rest.is_empty()) {

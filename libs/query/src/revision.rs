@@ -71,19 +71,12 @@ impl Query {
     ///
     /// # Errors
     ///
-    /// Fails if a value that is always a revision is in another position, or if a search of files
-    /// has a range.
+    /// Fails if a value that is always a revision is in another position.
     pub fn revision(&self) -> Result<Option<RevisionFilter>, QueryError> {
         let filters: Vec<&Matcher> =
             self.atoms().into_iter().filter_map(|(atom, _)| branch_filter(atom)).collect();
         let terms = || filters.iter().map(|filter| filter.revision_term());
-        if self.shape.history.is_none()
-            && terms().any(|term| matches!(term, RevisionTerm::Range(..)))
-        {
-            let error =
-                QueryError::new(BadValue, 0..0, "a range of revisions selects commits, not files");
-            return Err(error.hint("add type:diff or type:commit, or name one revision"));
-        }
+
         let is_certain = filters.iter().any(|filter| filter.is_revision());
         if terms().any(|term| term != RevisionTerm::Pattern)
             && self.conjuncts().iter().any(|member| num_alternatives(member) == Some(filters.len()))
@@ -153,7 +146,8 @@ impl Matcher {
     /// Returns the error for a revision that does not apply to the whole query.
     pub fn misplaced_revision(&self) -> QueryError {
         let message = format!(
-            "the revision {self} cannot be negated, apply to part of a query, or be narrowed by another branch filter"
+            "cannot search the revision {} here: it must apply to the whole query, and cannot be negated or part of a pattern",
+            self.source()
         );
         QueryError::new(BadValue, 0..0, message).hint("write (rev:A or rev:B) for several revisions, or type:commit rev:A..B for the commits since A")
     }
@@ -324,9 +318,7 @@ mod tests {
 
     #[test]
     fn revision_that_does_not_apply_to_the_whole_query_is_an_error() {
-        for text in
-            ["x -rev:main~1", "x or rev:main~1", "x rev:main~1 branch:main", "x rev:v1..main"]
-        {
+        for text in ["x -rev:main~1", "x or rev:main~1", "x rev:main~1 branch:main"] {
             assert!(parse(text, &Limits::default()).unwrap().revision().is_err(), "{text}");
         }
     }

@@ -108,6 +108,7 @@ impl Shown {
                     div class="bar" {
                         (tree::crumbs(repo, branch, path, "/file"))
                         (self.warnings())
+                        (crate::suggestions::gaps(&self.visit.state.root.coverage().without_ingest_outage()))
                         div class="actions" { (self.summary()) (self.links()) }
                     }
                     @if let Some(shown) = preview::body(&self.visit, &self.version) {

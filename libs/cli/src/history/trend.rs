@@ -111,7 +111,7 @@ fn bars(values: &[Option<u64>]) -> String {
 fn report(trend: &TrendBody) -> u8 {
     for series in trend.repositories.iter().filter(|series| !series.reason.is_empty()) {
         let message = format!("{}: {}: {}", series.repo, series.code, series.reason);
-        eprintln!("ax: incomplete: {}", visible(&message));
+        eprintln!("ax: results may be incomplete: {}", visible(&message));
     }
     let mut others = trend.coverage.clone();
     others.gaps.retain(|gap| {

@@ -24,12 +24,13 @@ pub(super) async fn run(api: &Client, file: &Path, as_json: bool) -> Result<(), 
     for monitor in declared {
         let new = NewMonitor { declared: true, replace: true, ..monitor };
         let added = api.call(ADD_MONITOR, []).send_body(&new).await;
-        saved.push(
-            added
-                .map_err(|error| ApiError::Aborted(format!("{}: {error}", visible(&new.name))))?
-                .body
-                .name,
-        );
+        let added = added
+            .map_err(|error| ApiError::Aborted(format!("{}: {error}", visible(&new.name))))?
+            .body;
+        super::print::warnings(&Vec::from_iter(
+            added.warnings.iter().map(|text| format!("{}: {text}", added.name)),
+        ));
+        saved.push(added.name);
     }
     for monitor in api.call(LIST_MONITORS, []).send().await?.body.monitors {
         if monitor.own && monitor.declared && !saved.contains(&monitor.name) {

@@ -78,6 +78,8 @@ pub struct Segment {
     pub(crate) content_grams: GramIndex,
     pub(crate) path_grams: GramIndex,
     pub(crate) words: WordIndex,
+    /// The documents whose parsing was abandoned, once a symbol search has needed them.
+    pub(crate) docs_without_symbols: std::sync::OnceLock<Vec<u32>>,
 }
 
 impl Segment {
@@ -115,6 +117,7 @@ impl Segment {
             deletions: keys.deletions(),
             repositories: repositories::read(&sections)?,
             symbols: Symbols::open(&sections)?,
+            docs_without_symbols: Default::default(),
             marks: SyntaxRanges::open(&sections, docs.num())?,
             findings: Findings::open(&sections, docs.num())?,
             content_grams: GramIndex::open(&sections, "content", blocks.num())?,

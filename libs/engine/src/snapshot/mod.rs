@@ -10,6 +10,7 @@ pub(crate) mod each_definition;
 pub(crate) mod mask;
 mod repository_list;
 mod scope;
+mod unparsed;
 
 use crate::{
     FileView, LiveDoc, Mask, Result, Segment, SkippedDoc, Stats,

@@ -294,7 +294,7 @@ impl GitSource {
                 limits: options.limits,
                 facts: options.facts.or(own).with_defaults(),
             },
-            tags: tags::hashes(&refs.tags),
+            tags: tags::hashes(&refs),
             default_branch: refs.default_branch,
             left_out,
             over_limit,

@@ -47,11 +47,14 @@ pub fn matching(repo: &gix::Repository, glob: &str) -> Result<Vec<String>, Sourc
 }
 
 /// Summarises the names of the tags for query nodes.
-pub(super) fn hashes(tags: &[(String, ObjectId)]) -> TagHashes {
+pub(super) fn hashes(Refs { tags, heads, .. }: &Refs) -> TagHashes {
     if tags.len() > MAX_HASHES {
         return TagHashes { hashes: Vec::new(), is_overflowing: true };
     }
     let mut hashes: Vec<_> = tags.iter().map(|(name, _)| ax_model::tag_hash(name)).collect();
+    let ambiguous =
+        tags.iter().filter(|(name, _)| heads.binary_search_by(|(head, _)| head.cmp(name)).is_ok());
+    hashes.extend(ambiguous.map(|(name, _)| ax_model::tag_hash(&format!("tags/{name}"))));
     hashes.sort_unstable();
     TagHashes { hashes, is_overflowing: false }
 }

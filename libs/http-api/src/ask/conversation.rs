@@ -176,9 +176,9 @@ impl<'a> Conversation<'a> {
     }
 }
 
-/// Returns the code of a tool's error message, if it reports an outage or a timeout.
+/// Returns the code of a tool's error message, if it reports a fault of the server.
 fn outage(error: &str) -> Option<Code> {
-    Code::parse(error.split(':').next()?).filter(|code| code.is_temporary())
+    Code::parse(error.split(':').next()?).filter(|code| code.http_status() >= 500)
 }
 
 fn is_cut_short(reply: &Reply) -> Result<bool, CodedError> {

@@ -50,17 +50,29 @@ impl ChangedFile {
         ax_api::patch::path(&self.diff)
     }
 
+    /// Checks whether either version can have definitions that other repositories use.
     pub fn is_source(&self) -> bool {
-        ax_syntax::detect(self.path(), b"").is_some_and(|language| language.has_definitions())
+        [&self.diff.old_path, &self.diff.new_path].into_iter().any(|path| {
+            // A module called `testing`, `test.py` or `spec` is often part of a library.
+            let mut plain = path.replace("testing", "_").replace("/test.py", "/_.py");
+            if !path.ends_with("_spec.rb") && !path.contains(".spec.") {
+                plain = plain.replace("spec", "_");
+            }
+            ax_syntax::detect(path, b"").is_some_and(|language| language.has_definitions())
+                && !ax_engine::is_test_path(&plain)
+        })
     }
 
-    /// Checks whether `gap` is text of this file that has no definitions, and whose secrets ingest reports.
+    /// Checks whether `gap` is in this file, and can hide neither a secret nor a change of a definition.
+    /// Ingest reports the secrets in filtered text.
     pub fn is_checked_despite(&self, gap: &Missing) -> bool {
-        gap.kind() == GapKind::Withheld
-            && gap.path == self.path()
-            && match self.diff.omission() {
-                OmissionReason::Redacted => true,
-                OmissionReason::Filtered => !self.is_source() && !self.diff.is_excluded,
+        let has_no_callers = self.diff.old_path.is_empty() || !self.is_source();
+        gap.path == self.path()
+            && match (gap.kind(), self.diff.omission()) {
+                (GapKind::Withheld, OmissionReason::Redacted) => true,
+                (GapKind::Withheld, OmissionReason::Filtered) | (GapKind::Unparsed, _) => {
+                    has_no_callers
+                }
                 _ => false,
             }
     }

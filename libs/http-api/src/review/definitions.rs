@@ -142,8 +142,10 @@ fn signature(
 ) -> String {
     let (is_function, mut found, mut depth) =
         (matches!(it.kind, Kind::Function | Kind::Method), String::new(), 0);
-    for (at, c) in
-        text[start..].char_indices().take(MAX_SIGNATURE_BYTES).map(|(at, c)| (start + at, c))
+    for (at, c) in text[start..]
+        .char_indices()
+        .take(MAX_SIGNATURE_BYTES.max(it.whole_end.saturating_sub(start)))
+        .map(|(at, c)| (start + at, c))
     {
         if let Some(range) = prose
             .get(prose.partition_point(|range| range.end <= at))

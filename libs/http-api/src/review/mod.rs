@@ -25,7 +25,7 @@ use ax_api::{
     review::{CodeLine, ReviewBody},
 };
 use ax_model::{Code, CodedError};
-use ax_proto::search::{FileMatch, HistoryRequest, SearchOptions};
+use ax_proto::search::{FileMatch, HistoryRequest, Missing, OmissionReason, SearchOptions};
 use ax_query::{Atom, Expr, Field, Pattern};
 use changed_file::ChangedFile;
 use futures::future::BoxFuture;
@@ -79,6 +79,16 @@ async fn report(
     }
     let mut changes = interface::changes(&review.files);
     review.truncate(&mut changes, MAX_DEFINITIONS, "changed definitions were checked for callers");
+    if !changes.is_empty()
+        && call.root.generations().frozen_as_of_ms(call.root.sharding().generation).is_some()
+    {
+        let gap = call.root.gap(
+            review.repo(),
+            Code::GenerationRefused,
+            "the index is frozen, so newer callers are missing",
+        );
+        call.root.record([Missing { kind: ax_api::coverage::GapKind::NotIndexed.into(), ..gap }]);
+    }
     for (old, mut change) in changes {
         change.callers = review.step("callers", Box::pin(review.callers(old))).await;
         if interface::is_worth_listing(old, &change, &body.interface_changes) {
@@ -155,11 +165,18 @@ impl Review<'_> {
     ) -> Result<Option<ChangedFile>, CodedError> {
         let (path, diff) = (file.path(), file.diff.clone());
 
-        // A module called `testing` or `test.py` often has helpers that other repositories use.
-        let is_test =
-            ax_engine::is_test_path(&path.replace("testing", "_").replace("/test.py", "/_.py"));
+        let note_unparsed = |reason: String| {
+            let gap = self.call.root.gap(self.repo(), Code::NotParsed, format!("{path}: {reason}"));
+            self.call.root.record([Missing { path: path.to_owned(), ..gap }]);
+        };
+        if file.is_source() && diff.omission() == OmissionReason::NotText {
+            note_unparsed(diff.omitted.clone());
+        }
+        // A file can be moved without any change of its visible text.
+        let is_same =
+            matches!(diff.omission(), OmissionReason::SameText | OmissionReason::Redacted);
 
-        if !file.is_source() || !diff.omitted.is_empty() || is_test {
+        if !file.is_source() || !diff.omitted.is_empty() && !is_same {
             return Ok(None);
         }
         let request = HistoryRequest {
@@ -177,7 +194,7 @@ impl Review<'_> {
             ChangedFile::parse(diff, &String::from_utf8_lossy(&old))
         })
         .await?;
-        Ok(parsed.inspect_err(|error| self.gap(Code::NotParsed, format!("{path}: {error}"))).ok())
+        Ok(parsed.inspect_err(|error| note_unparsed(error.to_string())).ok())
     }
 
     /// Runs a step within the deadline. A failure becomes a gap and an empty result.

@@ -40,7 +40,7 @@ pub(crate) async fn rewrite(
     let mut job = Job { state: &state, replacer: Arc::new(replacer), deadline, num_bytes: 0 };
     let mut repositories = Vec::new();
     for files in files.chunk_by(|a, b| a.repo == b.repo) {
-        repositories.push(job.repository(files).await?);
+        repositories.push(job.repository(files, &query).await?);
     }
     repositories.retain(|it| !it.files.is_empty());
     require_complete(root, None)?;
@@ -133,20 +133,29 @@ struct Job<'a> {
 }
 
 impl Job<'_> {
-    async fn repository(&mut self, files: &[FileMatch]) -> Result<RepositoryPatch, CodedError> {
+    async fn repository(
+        &mut self,
+        files: &[FileMatch],
+        query: &Query,
+    ) -> Result<RepositoryPatch, CodedError> {
         let FileMatch { repo, commit, branches, .. } = &files[0];
         let history = RepoHistory::open(self.state, repo).await?;
+        let filters = query.atoms();
+        let is_named = |name: &str| {
+            filters.iter().any(|filter| matches!(filter, (Atom::Branch(matcher), false) if matcher.is_match(name.as_bytes())))
+        };
         let shared = history
             .repo
             .branches
             .iter()
-            .find(|it| files.iter().all(|file| file.branches.contains(&it.name)));
+            .filter(|branch| files.iter().all(|file| file.branches.contains(&branch.name)))
+            .min_by_key(|branch| !is_named(&branch.name));
         if shared.is_none() && !branches.is_empty()
             || files.iter().any(|file| file.commit != *commit)
         {
             return Err(refused(
                 format!("the matches in {repo} are on different branches"),
-                "select one branch, as in branch:^NAME$",
+                "select one branch, as in branch:refs/heads/NAME",
             ));
         }
         let commit = shared.map_or(commit, |branch| &branch.commit).clone();

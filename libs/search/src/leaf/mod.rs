@@ -162,11 +162,12 @@ impl Leaf {
                     return Ok(convert::history_reply(outcome, shard));
                 }
                 let restricted = scope.map(|scope| snapshot.within(&scope));
-                restricted
-                    .as_ref()
-                    .unwrap_or(snapshot)
-                    .search(&query, &options, stop)
-                    .map(|outcome| convert::reply(outcome, shard, wanted.packed_lines))
+                let snapshot = restricted.as_ref().unwrap_or(snapshot);
+                // This runs first, so that the main search notices an expired deadline.
+                let unparsed = snapshot.unparsed_with_symbol(&query, stop)?;
+                let mut outcome = snapshot.search(&query, &options, stop)?;
+                outcome.unparsed.extend(unparsed);
+                Ok(convert::reply(outcome, shard, wanted.packed_lines))
             };
             match self.run_engine(&view, readable, Some(deadline), Some(on_long), work).await? {
                 Ok((mut reply, of_set)) => {

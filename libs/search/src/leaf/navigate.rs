@@ -125,6 +125,15 @@ impl ParsedQuestion {
                 Ok(NavigateResponse { place, ..Default::default() })
             }
             Self::Symbols(symbols, query) => {
+                let in_repo = non_empty(&symbols.repo)
+                    .and_then(ax_query::Matcher::whole)
+                    .map(ax_query::Atom::Repo);
+                let unparsable = match query.as_deref() {
+                    Some(query) => {
+                        snapshot.unparsed_with_symbol(&query.clone().and(in_repo), stop)?
+                    }
+                    None => Vec::new(),
+                };
                 let query = query.as_deref().and_then(SymbolQuery::of);
                 let mut query = query.unwrap_or_else(|| SymbolQuery::exact(&symbols.name));
                 if let Some(language) = non_empty(&symbols.language) {
@@ -135,7 +144,7 @@ impl ParsedQuestion {
                 }
                 let origin = origin_from_proto(symbols.origin.clone());
                 let found = snapshot.symbols(&query, &origin, symbols.limit as usize, stop)?;
-                Ok(symbols_to_wire(found))
+                Ok(NavigateResponse { unparsable, ..symbols_to_wire(found) })
             }
             Self::References(references) => {
                 let query = ReferenceQuery {

@@ -10,6 +10,7 @@ use ax_api::navigate::Certainty;
 use ax_engine::{Origin, Symbol};
 use ax_model::CodedError;
 use ax_proto::search::SymbolQuestion;
+use ax_query::{Atom, Expr, Pattern, Query};
 use ax_resolve::{Resolution, Target, rank_name_matches};
 
 /// Number of name matches that are ranked again. It is fixed, so that pages continue each other.
@@ -109,6 +110,19 @@ impl Navigator {
         let is_fallback = found.is_empty() && external.is_none();
         if is_fallback {
             found = with_certainty(by_name.found, Certainty::Name);
+        }
+        if is_fallback && found.is_empty() {
+            // A symbol query records the unparsed files that have the name.
+            let pattern = Pattern::text(&session.cursor.place.name);
+            let query = Query::of(Expr::Atom(Atom::Sym { pattern, kinds: Vec::new() })).to_string();
+            self.root
+                .symbols(
+                    SymbolQuestion { query, ..Default::default() },
+                    &Origin::default(),
+                    &session.first(1),
+                )
+                .await
+                .ok();
         }
         let (found, more) = session.options.page(found);
         let more = more || (is_fallback && by_name.summary.more && !found.is_empty());

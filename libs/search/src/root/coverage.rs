@@ -2,7 +2,8 @@
 //!
 //! Every search, listing, file read and history request of a [`Root`] records its gaps in that root.
 //! A feature builds its response from [`Root::coverage`], and so inherits the gaps of all its reads,
-//! even if it discards their errors. To ignore the gaps of a read, it must use [`Root::detached`].
+//! including outages whose errors it discards.
+//! To ignore the gaps of a read, it must use [`Root::detached`].
 
 use super::Root;
 use ax_api::coverage::{Coverage, gap_kind};
@@ -50,6 +51,12 @@ impl Root {
     /// Records a gap in a repository. The kind follows from the code.
     pub fn record_gap(&self, repo: &str, code: Code, reason: impl Into<String>) {
         self.record([self.gap(repo, code, reason)]);
+    }
+
+    /// Records that a whole search failed, unless the request itself was at fault.
+    pub fn record_failure(&self, fault: &CodedError) {
+        let shards = (0..self.sharding().shards).filter(|_| fault.code.http_status() >= 500);
+        self.record(shards.map(|shard| shard_gap(shard, fault.code, &fault.message)));
     }
 
     /// Creates a gap in a repository, without recording it.
@@ -102,9 +109,9 @@ pub(crate) fn shard_gap(shard: u32, code: Code, reason: impl Into<String>) -> Mi
     Missing { shard, code: code.to_string(), reason: reason.into(), ..Missing::default() }
 }
 
-/// Checks whether a gap affects a whole shard, and not only known repositories.
+/// Checks whether a gap affects a whole shard, and not only known repositories or files.
 pub fn has_shard_gap(summary: &Summary) -> bool {
-    summary.missing.iter().any(|gap| gap.repo.is_empty())
+    summary.missing.iter().any(|gap| gap.repo.is_empty() && gap_kind(gap) != GapKind::Unparsed)
 }
 
 /// Checks whether a gap is a fault of the cluster. An import or a shallow clone must not fire an alert.

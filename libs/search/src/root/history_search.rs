@@ -103,7 +103,9 @@ impl Root {
             let version = report
                 .and_then(|report| report.emitted.as_ref())
                 .map_or("", |emitted| &emitted.history);
-            let index = Index { depth, version, progress: progress.unwrap_or(&not_started) };
+            let is_failing = report.is_some_and(|report| report.failing_since_ms > 0);
+            let index =
+                Index { is_failing, depth, version, progress: progress.unwrap_or(&not_started) };
             if is_wanted(&index) && self.may_read(name) && query.expr.may_match_repository(name) {
                 visit(name, &index);
             }
@@ -114,6 +116,8 @@ impl Root {
 /// The state of one repository's history index.
 struct Index<'a> {
     depth: HistoryDepth,
+    /// Whether ingest cannot read the repository.
+    is_failing: bool,
     progress: &'a HistoryProgress,
     /// The version at which the import of the history ended; empty if it is not known.
     version: &'a str,
@@ -130,6 +134,12 @@ impl Index<'_> {
         if is_complete && !is_unread && num_incomplete == 0 {
             let reason = "the repository is a shallow clone, and lacks older commits";
             return is_shallow.then(|| (GapKind::ShallowClone, reason.to_owned()));
+        }
+        if self.is_failing && !is_complete {
+            return Some((
+                GapKind::Unreadable,
+                "the repository cannot be read; `ax repos` gives the reason".to_owned(),
+            ));
         }
         let progress =
             HistoryProgress { is_complete: is_complete && !is_unread, ..self.progress.clone() };

@@ -36,7 +36,8 @@ impl Root {
     pub async fn require_imported(&self, repo: &str) -> Result<(), CodedError> {
         let own = self.detached();
         Box::pin(own.record_imports(|name| name == repo)).await;
-        let Some(gap) = own.gaps().pop() else { return Ok(()) };
+        let Some(gap) = own.gaps().into_iter().find(|gap| gap.repo == repo) else { return Ok(()) };
+        self.record([gap.clone()]);
         Err(CodedError::new(Code::NotImported, gap.reason)
             .in_field("repo")
             .hint("`ax repos` shows the progress"))
@@ -49,7 +50,8 @@ impl Root {
             return;
         }
         let request = ListRequest { names_only: true, limit: 1, ..Default::default() };
-        let (lists, _) = self.detached().list_everywhere(request).await.unwrap_or_default();
+        let (lists, _) = self.list_everywhere(request).await.unwrap_or_default(); // records its failure
+
         let mut read = VersionToken::new(self.sharding().generation);
         for answer in lists.into_iter().filter_map(|list| list.answer) {
             read.raise(ShardId(answer.shard), Offset(answer.position));

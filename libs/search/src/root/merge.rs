@@ -267,7 +267,7 @@ mod tests {
     fn a_stale_shard_makes_an_answer_partial() {
         let mut builder = SummaryBuilder::new(Generation(1), "r");
         let mut stale = reply(1, 7);
-        let hole = missing(ShardId(1), Code::ShardRebuilding, "it is being rebuilt");
+        let hole = shard_gap(1, Code::ShardRebuilding, "it is being rebuilt");
         stale.summary.answer.as_mut().unwrap().stale = Some(hole.clone());
         builder.add(ShardId(0), Ok(reply(0, 42)));
         builder.add(ShardId(1), Ok(stale));

@@ -220,7 +220,8 @@ impl Root {
         };
         let (resolved, _permit) = self.admit(request).await?;
         let reservation = self.inner.response_budget.reserve();
-        let (answer, _) = self.gather_files_or_revision(&resolved, &reservation).await?;
+        let answer = self.gather_files_or_revision(&resolved, &reservation).await;
+        let (answer, _) = answer.inspect_err(|fault| self.record_failure(fault))?;
         Ok(SearchResponse { summary: answer.summary.map(|it| self.shown(it)), ..answer })
     }
 
@@ -283,13 +284,17 @@ impl Root {
             })
         };
         let resolved = resolving.await.inspect_err(|fault: &CodedError| {
+            self.record_failure(fault);
             let Some((query, options, request_id)) = asked else { return };
             let refused = LoggedQuery::asked(&query, &options, began.elapsed());
             let code = fault.code.to_string();
             self.query_log().note(LoggedQuery { request_id, code, ..refused });
         })?;
         let admitted = self.inner.admission.enter(resolved.deadline).await;
-        let permit = admitted.inspect_err(|fault| self.log(&resolved, Err(fault)))?;
+        let permit = admitted.inspect_err(|fault| {
+            self.record_failure(fault);
+            self.log(&resolved, Err(fault));
+        })?;
         Ok((resolved, permit))
     }
 

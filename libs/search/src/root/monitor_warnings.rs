@@ -39,7 +39,8 @@ impl Root {
         for filter in branch_filters(&query) {
             if !repos.iter().any(|repo| has_matching_branch(repo, filter)) {
                 warnings.push(format!(
-                    "No selected repository has an indexed branch that matches branch:{filter}."
+                    "No selected repository has an indexed branch that matches branch:{}.",
+                    filter.source()
                 ));
             }
         }

@@ -108,7 +108,12 @@ impl Root {
         options: &NavigateOptions,
     ) -> Result<NameAtPosition, CodedError> {
         let resolved = self.resolve_options(options)?;
-        let _permit = self.inner.admission.enter(resolved.deadline).await?;
+        let _permit = self
+            .inner
+            .admission
+            .enter(resolved.deadline)
+            .await
+            .inspect_err(|fault| self.record_failure(fault))?;
         let (line, column) = (question.line, question.column);
         let repo = RepoName::new(question.repo.as_str()).map_err(|error| {
             CodedError::new(Code::BadRequest, error.to_string()).in_field("repo")
@@ -132,7 +137,10 @@ impl Root {
         }
         self.require_imported(repo.as_str()).await?;
         match unanswered {
-            Some(fault) => Err(fault),
+            Some(fault) => {
+                self.record_failure(&fault);
+                Err(fault)
+            }
             None if self.repository(&repo).await?.is_none() => Err(unknown_repository(&repo)),
             None => {
                 let message = format!("`{repo}` has no indexed text for that version of `{path}`");
@@ -284,7 +292,12 @@ impl Root {
         resolved: &ResolvedOptions,
         question: Question,
     ) -> Result<(Vec<NavigateResponse>, Summary), CodedError> {
-        let _permit = self.inner.admission.enter(resolved.deadline).await?;
+        let _permit = self
+            .inner
+            .admission
+            .enter(resolved.deadline)
+            .await
+            .inspect_err(|fault| self.record_failure(fault))?;
         let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
             .with_symbol_lookup(!matches!(question, Question::Paths(_)));
         self.check_imports(resolved.deadline).await;
@@ -308,7 +321,8 @@ impl Root {
             builder.add(shard, check_request_fault(reply)?);
             found.extend(result);
         }
-        let mut summary = builder.finish(usize::MAX)?;
+        let mut summary =
+            builder.finish(usize::MAX).inspect_err(|fault| self.record_failure(fault))?;
         self.add_stale_sources(&mut summary, resolved.query.as_deref());
         let only = match &question {
             Question::Symbols(SymbolQuestion { repo, .. })
@@ -375,8 +389,15 @@ impl ResolvedOptions {
 
 /// Converts a response's metadata to a search reply without files.
 fn to_shard_reply(answer: &NavigateResponse) -> ShardReply {
-    let NavigateResponse { answer, more, timed_out, .. } = answer.clone();
-    let summary = LeafSummary { answer, more, timed_out, ..Default::default() };
+    let NavigateResponse { answer, more, timed_out, unparsable, .. } = answer.clone();
+    let summary = LeafSummary {
+        answer,
+        more,
+        timed_out,
+        num_unparsable: unparsable.len() as u64,
+        unparsable,
+        ..Default::default()
+    };
     ShardReply::new(Vec::new(), summary)
 }
 

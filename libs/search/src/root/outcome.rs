@@ -13,8 +13,10 @@ impl Root {
         resolved: &ResolvedSearch,
         answer: Result<Option<&Summary>, &CodedError>,
     ) {
-        if let Ok(Some(summary)) = answer {
-            audit::audit(summary, self.sharding(), &resolved.wait_for);
+        match answer {
+            Ok(Some(summary)) => audit::audit(summary, self.sharding(), &resolved.wait_for),
+            Ok(None) => {}
+            Err(fault) => self.record_failure(fault),
         }
         note_answer(resolved, answer);
         self.log(resolved, answer);

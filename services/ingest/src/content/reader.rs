@@ -43,6 +43,8 @@ pub(crate) struct Shown {
     pub is_image: bool,
     /// The text that the filters received; empty if they received none.
     pub(super) unfiltered: Bytes,
+    /// The blob of a notebook or a binary file, which can have secrets that are not in the text.
+    pub(super) raw: Bytes,
 }
 
 impl Revision {
@@ -61,7 +63,7 @@ impl Shown {
 
 impl From<Result<Text, Withheld>> for Shown {
     fn from(content: Result<Text, Withheld>) -> Self {
-        Self { content, is_image: false, unfiltered: Bytes::new() }
+        Self { content, is_image: false, unfiltered: Bytes::new(), raw: Bytes::new() }
     }
 }
 
@@ -129,7 +131,8 @@ impl<'a> ContentReader<'a> {
             Ok(data) => data,
             Err(reason) => return Err(reason).into(),
         };
-        let image = has_image_signature(&data).then(|| Bytes::copy_from_slice(&data));
+        let raw = Bytes::copy_from_slice(&data);
+        let image = has_image_signature(&data).then(|| raw.clone());
         match (self.convert(path, blob, data), image) {
             // Filters accept only text, so they receive an empty file, which they can exclude by its path.
             (Shown { content: Err(Withheld::NotText(_)), .. }, Some(bytes)) => {
@@ -137,8 +140,16 @@ impl<'a> ContentReader<'a> {
                     self.filtered(path, Bytes::new()).map(|_| Text { bytes, ..Text::default() });
                 Shown { is_image: true, ..content.into() }
             }
-            (shown, _) => shown,
+            (shown @ Shown { content: Ok(Text { notebook_language: "", .. }), .. }, _) => shown,
+            (shown, _) => Shown { raw, ..shown },
         }
+    }
+
+    /// Returns the reason if a blob that is too large to show is not text either.
+    pub fn not_text(&self, path: &[u8], blob: ObjectId) -> Option<Withheld> {
+        let blob = Some(blob).filter(|id| self.size(*id) <= MAX_SEARCHED_BYTES)?;
+        let data = self.repo.find_blob(blob).ok()?.take_data();
+        self.policy.decode(path, (blob, data), Decoding::default()).err()
     }
 
     /// Checks whether `commit` was made after the last purge that can affect `path`.
@@ -209,7 +220,7 @@ impl<'a> ContentReader<'a> {
             notebook_language,
             bytes,
         });
-        Shown { content, is_image: false, unfiltered }
+        Shown { content, is_image: false, unfiltered, raw: Bytes::new() }
     }
 
     fn filtered(&self, path: &[u8], text: Bytes) -> Result<Bytes, Withheld> {

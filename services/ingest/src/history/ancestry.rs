@@ -1,9 +1,9 @@
 //! Restricts a history search to the ancestors of a commit.
 
-use super::{Reader, lacks, reachable};
+use super::{Reader, gaps::gap, lacks, reachable};
 use ax_history::moved_commits;
-use ax_model::CodedError;
-use ax_proto::search::{BranchScope, HistoryResponse, Repository, Scan};
+use ax_model::{Code, CodedError};
+use ax_proto::search::{BranchScope, GapKind, HistoryResponse, Repository, Scan};
 use gix::ObjectId;
 
 /// The IDs of this many commits fit in a response.
@@ -30,15 +30,19 @@ impl Reader<'_> {
             return Err(lacks("the revision is more than 100,000 commits behind; use before:"));
         }
         excluded_commits.sort_unstable();
-        let gaps = match differing.len() - excluded_commits.len() {
-            0 => Vec::new(),
-            num => {
-                vec![format!("no indexed branch or tag contains {num} of the revision's commits")]
-            }
-        };
+        let num_unindexed = differing.len() - excluded_commits.len();
+        let reason = (num_unindexed > 0).then(|| {
+            format!(
+                "the revision has {} that no indexed branch or tag contains",
+                ax_common::plural(num_unindexed, "commit")
+            )
+        });
+        let gaps = Vec::from_iter(
+            reason.iter().map(|reason| gap(GapKind::NotIndexed, Code::NoHistory, reason)),
+        );
         let scope =
             BranchScope { repo: repository.name.clone(), excluded_commits, ..Default::default() };
-        let scan = Scan { scope: Some(scope), gaps, ..Scan::default() };
-        Ok(HistoryResponse { scan: Some(scan), ..Default::default() })
+        let scan = Scan { scope: Some(scope), gaps: Vec::from_iter(reason), ..Scan::default() };
+        Ok(HistoryResponse { scan: Some(scan), gaps, ..Default::default() })
     }
 }

@@ -2,7 +2,7 @@
 //! diff shows no text that the file view would withhold.
 
 use super::{LOG_PAGE, PAGE_TIME, Reader, gone, lacks};
-use crate::content::{Shown, Text, redacted_additions};
+use crate::content::{Shown, Text, Withheld, redacted_additions};
 use ax_history::{Change, Entry};
 use ax_ingest_git::{
     source::head_commit,
@@ -115,7 +115,13 @@ impl Reader<'_> {
         if entry.mode.is_commit() {
             return Ok(Text::for_submodule(entry.id)).into();
         }
-        self.texts.shown(commit, &entry.path, entry.id)
+        let shown = self.texts.shown(commit, &entry.path, entry.id);
+        if matches!(shown.content, Err(Withheld::TooLarge { .. }))
+            && let Some(reason) = self.texts.not_text(&entry.path, entry.id)
+        {
+            return Err(reason).into();
+        }
+        shown
     }
 }
 

@@ -14,6 +14,7 @@ use std::path::Path;
 pub(super) fn open_current(
     data_dir: &Path,
     registration: &Registration,
+    commit: &str,
 ) -> Result<Repository, CodedError> {
     const ABSENT: &str = "no git repository is available on this node";
     let Registration { name, source, .. } = registration;
@@ -22,8 +23,14 @@ pub(super) fn open_current(
     {
         return Err(unavailable("ingest has not cloned the repository yet"));
     }
-    open(data_dir, name, source)
-        .ok_or_else(|| if Path::new(source).is_dir() { lacks(ABSENT) } else { unavailable(ABSENT) })
+    // A plain directory has no commits that a request could name.
+    open(data_dir, name, source).ok_or_else(|| {
+        if commit.is_empty() && Path::new(source).is_dir() {
+            lacks(ABSENT)
+        } else {
+            unavailable(ABSENT)
+        }
+    })
 }
 
 pub(super) fn unavailable(reason: &str) -> CodedError {

@@ -61,7 +61,7 @@ pub fn read(
     request: &HistoryRequest,
     filter: &Filter,
 ) -> Result<HistoryResponse, CodedError> {
-    let repo = gaps::open_current(data_dir, registration)?;
+    let repo = gaps::open_current(data_dir, registration, &request.commit)?;
     let deadline = Instant::now() + time_limit(request);
     let (repo, graph) = (&repo, Graph::new(&repo, deadline));
     let content_graph = Graph::new(repo, deadline);

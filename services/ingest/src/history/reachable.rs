@@ -103,21 +103,34 @@ fn find_reachable(
 
 /// Returns the commit that a branch or tag points to, given its full name.
 pub(super) fn ref_commit(repo: &Repository, name: &str) -> Option<ObjectId> {
-    let name = gix::refs::FullName::try_from(name).ok()?;
-    let id = if reftable::is_used(repo.common_dir()) {
-        let mut found =
-            reftable::named_targets(repo.git_dir(), &name.to_string()).ok()?.into_iter();
-        found.find(|(full_name, _)| full_name == name.as_bstr())?.1
-    } else {
-        // A lookup also tries other prefixes, which could lead to a branch that is not indexed.
-        let found = repo.find_reference(&name).ok().filter(|found| found.name() == name.as_ref());
-        found?.try_id()?.detach()
-    };
-    let commit = peel(repo, id)?;
-    if PREFIXES.iter().any(|prefix| name.as_bstr().starts_with(prefix.as_bytes())) {
+    let commit = peel(repo, ref_target(repo, name)?)?;
+    if PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
         WITNESSES.insert((repo.git_dir().to_owned(), commit), (name.to_string(), commit));
     }
     Some(commit)
+}
+
+/// Returns `None` if there is no such tag, or if it is not of a commit. Fails if its object is missing.
+pub(super) fn tag_commit(repo: &Repository, tag: &str) -> Result<Option<ObjectId>, CodedError> {
+    let name = format!("refs/tags/{tag}");
+    let commit = ref_commit(repo, &name);
+    let is_broken = |id| repo.find_object(id).and_then(|object| object.peel_tags_to_end()).is_err();
+    if commit.is_none() && ref_target(repo, &name).is_some_and(is_broken) {
+        return Err(lacks(&format!("the git object of the tag `{tag}` is missing or corrupt")));
+    }
+    Ok(commit)
+}
+
+fn ref_target(repo: &Repository, name: &str) -> Option<ObjectId> {
+    let name = gix::refs::FullName::try_from(name).ok()?;
+    if reftable::is_used(repo.common_dir()) {
+        let mut found =
+            reftable::named_targets(repo.git_dir(), &name.to_string()).ok()?.into_iter();
+        return Some(found.find(|(full_name, _)| full_name == name.as_bstr())?.1);
+    }
+    // A lookup also tries other prefixes, which could lead to a branch that is not indexed.
+    let found = repo.find_reference(&name).ok().filter(|found| found.name() == name.as_ref());
+    Some(found?.try_id()?.detach())
 }
 
 /// Checks whether `commit` is in the history of one of `heads`.
@@ -170,7 +183,9 @@ fn find(
     let began = Instant::now();
     let newest_first = Sorting::ByCommitTime(CommitTimeOrder::NewestFirst);
     let walk = repo.rev_walk(tips).sorting(newest_first).all();
-    for commit in walk.map_err(|_| lacks("cannot read the commit history"))? {
+    let (unreadable, mut is_whole) = (|| lacks("cannot read the commit history"), true);
+    for commit in walk.map_err(|_| unreadable())? {
+        is_whole &= commit.is_ok();
         if let Some(found) = commit.ok().filter(|commit| is_found(commit.id, &commit.parent_ids)) {
             return Ok(Some(found.id));
         }
@@ -181,7 +196,7 @@ fn find(
             ));
         }
     }
-    Ok(None)
+    if is_whole { Ok(None) } else { Err(unreadable()) }
 }
 
 /// Lists `HEAD` and the refs under `prefixes`.
@@ -194,7 +209,7 @@ fn tips(repo: &Repository, prefixes: &[&str]) -> Result<Tips, CodedError> {
         return Ok(tips);
     }
     tips.extend(repo.head_commit().map(|commit| (commit.id, "HEAD".to_owned())));
-    let Ok(references) = repo.references() else { return Ok(tips) };
+    let references = repo.references().map_err(|_| lacks("cannot read the branches and tags"))?;
     for prefix in prefixes {
         for mut reference in references.prefixed(*prefix).into_iter().flatten().flatten() {
             let commit = reference.peel_to_id().ok().and_then(|id| peel(repo, id.detach()));

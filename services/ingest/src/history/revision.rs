@@ -4,7 +4,7 @@ use super::{Reader, gaps, lacks, reachable};
 use ax_history::Timeline;
 use ax_ingest_git::source::tags;
 use ax_model::CodedError;
-use ax_proto::search::{Branch, Commit, HistoryResponse};
+use ax_proto::search::{Branch, Commit, GapKind, HistoryResponse};
 use gix::{ObjectId, hash::Prefix, objs::Kind};
 use std::collections::HashSet;
 
@@ -21,8 +21,10 @@ impl Reader<'_> {
             found = self.ancestor(commit, suffix)?;
         }
         if let (Ok(commit), Some(until_ms)) = (&found, self.request.until_ms) {
-            let at_time = Timeline::new(&self.graph, *commit)?.back_to(until_ms)?;
-            found = at_time.ok_or_else(|| "the history starts after that date".to_owned());
+            found = match Timeline::new(&self.graph, *commit)?.back_to(until_ms) {
+                Err(error @ ax_history::HistoryError::Shallow) => Err(error.to_string()), // reported as a gap
+                at_time => at_time?.ok_or_else(|| "the history starts after that date".to_owned()),
+            };
         }
         Ok(match found {
             Ok(id) => {
@@ -41,15 +43,17 @@ impl Reader<'_> {
         self.require_indexed_commits()?;
         let names = tags::matching(self.repo, &self.request.commit)
             .map_err(|error| lacks(&error.to_string()))?;
+        let mut gaps = Vec::from_iter(
+            self.repo.shallow_commits().ok().flatten().map(|_| gaps::shallow_clone()),
+        );
         let with_commit = |name: String| {
-            let commit = reachable::ref_commit(self.repo, &format!("{}{name}", tags::PREFIX))?;
-            Some(Branch { name, commit: commit.to_string() })
+            let commit = reachable::tag_commit(self.repo, &name).map_err(|error| {
+                gaps.push(gaps::gap(GapKind::Unreadable, error.code, error.message))
+            });
+            Some(Branch { name, commit: commit.ok()??.to_string() })
         };
         let tags =
             names.into_iter().filter_map(with_commit).take(self.request.limit as usize).collect();
-        let gaps = Vec::from_iter(
-            self.repo.shallow_commits().ok().flatten().map(|_| gaps::shallow_clone()),
-        );
         Ok(HistoryResponse { tags, gaps, ..Default::default() })
     }
 
@@ -69,8 +73,8 @@ impl Reader<'_> {
             return Ok(is_reachable.then_some(id).ok_or_else(|| reachable::UNKNOWN_COMMIT.into()));
         }
         let spellings = [Some(name), name.strip_prefix(tags::PREFIX), name.strip_prefix("tags/")];
-        let of_tag = |tag| reachable::ref_commit(self.repo, &format!("{}{tag}", tags::PREFIX));
-        let found = match spellings.into_iter().flatten().find_map(of_tag) {
+        let of_tag = |tag| reachable::tag_commit(self.repo, tag).transpose();
+        let found = match spellings.into_iter().flatten().find_map(of_tag).transpose()? {
             None => self.expand(name)?,
             tagged => tagged,
         };

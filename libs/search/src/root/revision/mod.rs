@@ -23,7 +23,7 @@ use super::{ResolvedSearch, Root, merge::best_files, merge::encoded_size};
 use crate::{leaf::convert::unpack, response_budget::Reservation};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{Advice, FileMatch, Group, SearchOptions, SearchResponse, Summary};
-use ax_query::{Atom, Expr, Query, Select, Sort};
+use ax_query::{Atom, Expr, Query, RevisionTerm, Select, Sort};
 use futures::future::BoxFuture;
 use prost::Message;
 use scan::Scanned;
@@ -101,6 +101,26 @@ impl Root {
             self.record(self.unindexed_revision_gaps(&resolved.query).await?);
             return Ok(None);
         };
+        let mut ranges = filter
+            .matchers
+            .iter()
+            .filter(|value| matches!(value.revision_term(), RevisionTerm::Range(..)));
+        if let Some(range) = ranges.next().filter(|_| rest.shape.history.is_none()) {
+            // In a search of files, the dots can still be those of a regex.
+            let repos = self.searched_repositories(&rest).await?;
+            if filter.matchers.len() == 1
+                && repos.iter().any(|repo| has_matching_branch(repo, range))
+            {
+                return Ok(None);
+            }
+            let fault = CodedError::new(
+                Code::QueryBadValue,
+                "a range of revisions selects commits, not files",
+            );
+            return Err(fault
+                .in_field("q")
+                .hint("add type:diff or type:commit, or name one revision"));
+        }
         let halfway =
             resolved.deadline - resolved.deadline.saturating_duration_since(Instant::now()) / 2;
         let targets = self.find_targets(filter, &rest, halfway).await?;

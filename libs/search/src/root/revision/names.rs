@@ -8,6 +8,9 @@ use ax_proto::search::{GapKind, Missing, Repository};
 use ax_query::{Atom, Matcher, Query, RevisionTerm};
 use std::collections::BTreeSet;
 
+/// Number of alternatives in a pattern that are compared with the names of tags.
+const MAX_ALTERNATIVES: usize = 16;
+
 impl Root {
     /// Checks whether a search may need git even if indexed branches match.
     pub(in crate::root) fn may_name_revision(&self, search: &ResolvedSearch) -> bool {
@@ -36,6 +39,17 @@ impl Root {
         tagged.map(|row| row.name.clone()).collect()
     }
 
+    /// Checks whether an indexed branch has the name of a tag that is not indexed.
+    pub(super) fn hides_tag(&self, repo: &Repository, name: &str) -> bool {
+        let (Some(cluster), tag) = (&self.inner.cluster, format!("tags/{name}")) else {
+            return false;
+        };
+        let rows = cluster.progress.rows();
+        let tags = rows.get(&repo.name).and_then(|row| row.tags.as_ref());
+        tags.is_some_and(|tags| tags.hashes.binary_search(&ax_model::tag_hash(&tag)).is_ok())
+            && !has_branch(repo, &tag)
+    }
+
     /// Checks whether ingest has reported the tags of a repository. An older release does not.
     pub(super) fn knows_tags(&self, repo: &str) -> bool {
         self.inner.cluster.as_ref().is_some_and(|cluster| {
@@ -52,7 +66,9 @@ impl Root {
         let mut gaps = Vec::new();
         for (matcher, name, is_negated) in names(query) {
             let tagged = self.repositories_with_tag(query, &name);
-            if tagged.is_empty() && !is_commit_or_day(&name) {
+            // The files of an unindexed revision are not searched anyway, so excluding them is harmless.
+            let is_harmless = is_negated && query.shape.history.is_none();
+            if is_harmless || tagged.is_empty() && !is_commit_or_day(&name) {
                 continue;
             }
             let repos = self.searched_repositories(query).await?;
@@ -71,7 +87,8 @@ impl Root {
     }
 
     pub(in crate::root) fn not_indexed(&self, repo: &str, name: &str) -> Missing {
-        let reason = format!("{name} of {repo} was not searched, because it is not indexed");
+        let reason =
+            format!("the revision {name} of {repo} was not searched, because it is not indexed");
         Missing {
             kind: GapKind::NotIndexed.into(),
             revision: name.to_owned(),
@@ -119,10 +136,20 @@ impl Root {
 fn names(query: &Query) -> std::vec::IntoIter<(&Matcher, String, bool)> {
     let mut found = Vec::new();
     for (atom, is_negated) in query.atoms() {
-        if let Atom::Branch(matcher) = atom
-            && let RevisionTerm::Name(name) = matcher.revision_term()
-        {
-            found.push((matcher, name, is_negated));
+        let Atom::Branch(matcher) = atom else { continue };
+        match matcher.revision_term() {
+            RevisionTerm::Name(name) => found.push((matcher, name, is_negated)),
+            // `v1|v2` is a pattern, but was probably meant as two revisions.
+            RevisionTerm::Pattern if matcher.source().contains(['|', ',']) => {
+                let parts =
+                    matcher.source().trim_matches(['(', ')', '{', '}', '^', '$']).split(['|', ',']);
+                found.extend(
+                    parts
+                        .take(MAX_ALTERNATIVES)
+                        .map(|name| (matcher, name.replace('\\', ""), is_negated)),
+                );
+            }
+            _ => {}
         }
     }
     found.into_iter()

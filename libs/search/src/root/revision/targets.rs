@@ -64,7 +64,8 @@ impl Root {
         let repos = self.searched_repositories(rest).await?;
         let (mut all, mut is_certain) = (Targets::default(), filter.is_certain);
         for matcher in &filter.matchers {
-            let is_indexed = repos.iter().any(|repo| has_matching_branch(repo, matcher));
+            let is_indexed = !matcher.is_revision()
+                && repos.iter().any(|repo| has_matching_branch(repo, matcher));
             let wanted = self.repositories_to_ask(matcher, &repos, rest, is_indexed)?;
             let own = self.detached();
             let (found, unknown) = own.resolve_in_each(&wanted, matcher, deadline).await;
@@ -83,6 +84,14 @@ impl Root {
                 !is_indexed && dates::is_iso_date(matcher.source()) && !unknown.is_empty();
             if !is_indexed || !found.is_empty() {
                 all.notes.push(describe(matcher.source(), &found, &unknown, own.gaps().is_empty()));
+            }
+            if let ([], [reason, ..], RevisionTerm::Range(..)) =
+                (&found[..], &unknown[..], matcher.revision_term())
+                && own.gaps().is_empty()
+            {
+                let message =
+                    format!("no selected repository has the range {}: {reason}", matcher.source());
+                return Err(CodedError::new(Code::QueryBadValue, message).in_field("q"));
             }
             let is_tag = !found.is_empty();
             all.commits.extend(found);
@@ -139,7 +148,9 @@ impl Root {
         };
         let tagged = self.repositories_with_tag(rest, &name);
         let is_branch = repos.iter().any(|repo| has_branch(repo, &name));
-        for repo in repos.iter().filter(|repo| has_commits(repo) && !has_branch(repo, &name)) {
+        for repo in repos.iter().filter(|repo| {
+            has_commits(repo) && (!has_branch(repo, &name) || self.hides_tag(repo, &name))
+        }) {
             // If no branch matches, the name may be a short commit ID, or a tag that is not reported yet.
             let is_possible =
                 !is_indexed && self.has_history() && (is_few || !self.knows_tags(&repo.name));
@@ -204,6 +215,9 @@ impl Root {
         let (since, name) = match matcher.revision_term() {
             RevisionTerm::Pattern => return Ok(Ok(Vec::new())),
             RevisionTerm::Tags(glob) => return self.resolve_tags(repo, glob).await,
+            RevisionTerm::Name(name) if has_branch(repo, &name) => {
+                (None, format!("refs/tags/{name}"))
+            }
             RevisionTerm::Name(name) => (None, name),
             RevisionTerm::Fixed(name) => (None, name.to_owned()),
             RevisionTerm::Range(from, to) => match self.resolve_revision(repo, from).await? {
@@ -271,6 +285,7 @@ fn needs_ancestors(matcher: &Matcher, repos: &[Repository]) -> bool {
 /// Returns the indexed branches whose history a value selects. An exact name selects only itself.
 fn indexed_targets(matcher: &Matcher, repos: &[Repository], is_tag: bool) -> Vec<Target> {
     let exact = match matcher.revision_term() {
+        _ if matcher.is_revision() => return Vec::new(),
         RevisionTerm::Name(name) if is_tag || repos.iter().any(|repo| has_branch(repo, &name)) => {
             Some(name)
         }
@@ -303,7 +318,7 @@ fn describe(revision: &str, found: &[Target], unknown: &[String], is_complete: b
             let listed = tags
                 .iter()
                 .take(MAX_DESCRIBED)
-                .map(|tag| format!("{} ({:.12})", tag.name, tag.commit));
+                .map(|tag| format!("{} ({}@{:.12})", tag.name, tag.repo.name, tag.commit));
             let more = if tags.len() > MAX_DESCRIBED { ", …" } else { "" };
             format!(
                 "{}: {}{more}",
@@ -311,6 +326,7 @@ fn describe(revision: &str, found: &[Target], unknown: &[String], is_complete: b
                 listed.collect::<Vec<_>>().join(", ")
             )
         }
+        ([only], _) if only.since.is_some() => only.repo.name.clone(),
         ([only], _) => format!("commit {:.12} of {}", only.commit, only.repo.name),
         (all, _) => format!("{} repositories", all.len()),
     };

@@ -1,5 +1,6 @@
 //! Crosses every read with every condition. A response must have the right answer, or report a gap.
 
+mod checks;
 mod reader;
 mod revisions;
 mod rows;
@@ -219,10 +220,12 @@ impl Table {
         }
     }
 
+    /// An exclusion is not access control, so a diff may show an excluded file.
     fn reveals(&self, text: &str) -> bool {
         self.replaced
             .iter()
             .map(|(old, _)| *old)
+            .filter(|word| *word != "markExcluded")
             .chain(["vault", "Vault"])
             .any(|word| text.contains(word))
     }

@@ -133,7 +133,8 @@ fn error_claim(text: &str) -> Claim {
     let is_limit = matches!(code, Code::QueryTooLarge | Code::RewriteRefused);
     let is_late_command =
         code == Code::CommandRefused && text.contains(Code::QueryDeadline.as_str());
-    if code.is_temporary() || is_limit || is_late_command || text.contains("shallow clone") {
+    let is_fault = code.is_temporary() || code == Code::SegmentCorrupt;
+    if is_fault || is_limit || is_late_command || text.contains("shallow clone") {
         Claim::Gap
     } else {
         Claim::Refused

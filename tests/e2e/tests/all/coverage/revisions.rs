@@ -31,6 +31,7 @@ async fn exact_names_ranges_globs_and_alternatives_select_the_right_commits() {
     shop.checkout("main").await.unwrap();
     shop.git(&["tag", "v1", "main~2"]).await.unwrap();
     shop.git(&["tag", "-am", "Release", "v2", "main~1"]).await.unwrap();
+    shop.git(&["tag", "fix-domain", "main~2"]).await.unwrap();
     let other = repository(folder.path(), "other", &[("b.py", "call(9)\n")]).await;
     other.git(&["branch", "upgrade-v1"]).await.unwrap();
     other.git(&["branch", "v2"]).await.unwrap();
@@ -46,6 +47,9 @@ async fn exact_names_ranges_globs_and_alternatives_select_the_right_commits() {
     for (query, expected) in [
         ("call rev:v1", "call(1) call(9)"),
         ("call rev:^v1$", "call(1)"),
+        ("call rev:fix-domain", "call(1) call(4)"),
+        ("call branch:upg..de", "call(9)"),
+        ("call repo:shop -branch:v1", "call(3) call(4)"),
         ("call rev:v2", "call(2) call(9)"),
         ("call repo:shop branch:main", "call(3) call(4)"),
         ("call rev:*refs/tags/*", "call(1) call(2)"),
@@ -63,6 +67,8 @@ async fn exact_names_ranges_globs_and_alternatives_select_the_right_commits() {
     for (arguments, status, expected) in [
         (&["search", "call rev:v1..v2"][..], 2, "add type:diff"),
         (&["search", "type:commit repo:shop rev:main -rev:v1"], 2, "cannot be negated"),
+        (&["search", "call repo:shop rev:v1|v2"], 2, "(rev:A or rev:B)"),
+        (&["search", "type:commit rev:v1..nope"], 2, "has the range"),
         (&["search", "sym:nothing rev:v1"], 2, "v1 of shop was not searched"),
         (&["search", "type:diff call repo:other"], 2, "history is not indexed"),
         (&["search", "type:diff call|ring"], 1, "As a regular expression, 4 commits"),

@@ -71,7 +71,7 @@ pub const ROWS: &[(Request, &str)] = &[
     (Page("/export?q=type:diff /charge[(]/ repo:pay branch:main"), CHANGES),
     (Page("/symbols?q=Gateway"), "markGateway markCard markCash"),
     (Page("/files?q=binary"), "markBinary"),
-    (Page("/tree?repo=pay"), "markBinary"),
+    (Page("/tree?repo=pay&path=pay"), "api.py __init__.py"),
     (Page("/log?repo=pay"), COMMITS),
     (Page("/commit?repo=pay&rev=main~1"), "markSecond markOld"),
 ];
