@@ -203,14 +203,12 @@ mod tests {
             ("git update-ref refs/heads/deep/er/new HEAD~", true),
             ("git update-ref refs/remotes/origin/main HEAD", true),
             ("git update-ref refs/remotes/origin/main HEAD~", true),
+            ("git tag t", true),
             ("git pack-refs --all", true),
             ("git config zoekt.archived 1", true),
             ("git branch -D deep/er/new", true),
             ("git -C ../tree commit -q --allow-empty -m two", true),
-            (
-                "echo 1 > a; git add a; git status; git tag t; git commit-tree -m x HEAD^{tree}",
-                false,
-            ),
+            ("echo 1 > a; git add a; git status; git commit-tree -m x HEAD^{tree}", false),
         ] {
             let before = at.each_ref().map(sum);
             run(&repo, script);

@@ -163,7 +163,11 @@ mod tests {
             assert!(output.status.success(), "{script}: {output:?}");
             let expected = GitRepo::open(folder.path(), "repo").unwrap().refs().unwrap();
             let found = branches(&folder.path().join(".git")).unwrap();
-            assert_eq!(found, Refs { configured_at: None, ..expected }, "{script}");
+            assert_eq!(
+                found,
+                Refs { configured_at: None, tags: Vec::new(), ..expected },
+                "{script}"
+            );
         }
     }
 }

@@ -68,6 +68,7 @@ async fn changes_are_reported() {
     for (path, script) in [
         ("r", "git -C r commit -q --allow-empty -m two"),
         ("r", "git -C r branch new"),
+        ("r", "git -C r tag v1"),
         ("r", "git -C r branch deep/er/new"),
         (
             "r",
@@ -104,7 +105,7 @@ async fn changes_are_reported() {
 #[tokio::test]
 async fn other_work_is_not_reported() {
     for (path, script) in [
-        ("r", "echo 1 > r/a; git -C r add a; git -C r status; git -C r tag v1"),
+        ("r", "echo 1 > r/a; git -C r add a; git -C r status"),
         ("f", "echo 1 > f/d/.git/index; echo 1 > f/data/listing; echo 1 > other"),
     ] {
         let (places, watcher) = (places(), Watcher::new().unwrap());

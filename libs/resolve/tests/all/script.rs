@@ -112,6 +112,6 @@ export function fetch() {}
 function helper() {}
 --- main.js
 import './globals.js';
-export const all = [track«?»(), report«?»(), window.track«?»(), helper«?»(), fetch«!»(), window.fetch«!»()];
+export const all = [track«?»(), report«?»(), window.track«?»(), helper«?»(), fetch«!»(), window.fetch«?»()];
 ");
 }

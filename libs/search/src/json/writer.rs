@@ -304,7 +304,11 @@ mod tests {
     fn check(files: Vec<FileMatch>) {
         let answer = SearchResponse { files, summary: None };
         let files = answer.files.iter().cloned().map(file_body).collect();
-        let expected = serde_json::to_string(&AnswerBody { files, ..Default::default() }).unwrap();
+        let expected = serde_json::to_string(&AnswerBody {
+            files,
+            summary: ax_proto::search::Summary::default().into(),
+        })
+        .unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let packed =
             SearchResponse { files: answer.files.iter().map(packed).collect(), summary: None };

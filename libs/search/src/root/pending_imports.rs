@@ -5,7 +5,7 @@ use crate::cluster_view::ClusterView;
 use ax_cluster::{Cursor, IngestProgress, Registration};
 use ax_model::{Sharding, VersionToken};
 use std::{
-    collections::{BTreeMap, HashSet},
+    collections::{BTreeMap, HashMap, HashSet},
     time::{Duration, Instant},
 };
 
@@ -23,6 +23,9 @@ pub(super) struct PendingImports {
     checked_at: Option<Instant>,
     /// The repositories that are known to have completed a first import.
     imported: HashSet<String>,
+    /// The first import that was reported for each registration, with the registration's number. This
+    /// outlives a loss of the coordination store, after which ingest reports every import as the first.
+    earliest: HashMap<String, (u64, VersionToken)>,
     /// The repositories whose last changes no search has seen yet.
     unread: BTreeMap<String, Emitted>,
     /// The highest positions that any of the other repositories has emitted.
@@ -31,6 +34,8 @@ pub(super) struct PendingImports {
 
 struct Emitted {
     first_import: VersionToken,
+    /// The entry in `earliest`. The repository is searchable once either import has been applied.
+    earliest: Option<VersionToken>,
     files: VersionToken,
     is_emitting: bool,
 }
@@ -52,6 +57,7 @@ impl PendingImports {
             unreported: BTreeMap::new(),
             checked_at: None,
             imported: HashSet::new(),
+            earliest: HashMap::new(),
             unread: BTreeMap::new(),
             settled: VersionToken::new(sharding.generation),
         }
@@ -96,8 +102,13 @@ impl PendingImports {
         let was_unreported = self.unreported.remove(name).is_some();
         let Some(registration) = registration.filter(|row| !row.removed) else {
             self.imported.remove(name);
+            if registration.is_some() {
+                self.earliest.remove(name);
+            }
             return;
         };
+        let earliest = self.earliest.get(name).filter(|(number, _)| *number == registration.number);
+        let earliest = earliest.map(|(_, version)| version.clone());
         let none = IngestProgress::default();
         let progress = progress.unwrap_or(&none);
         let emitted = progress.emitted.clone().unwrap_or_default();
@@ -106,7 +117,7 @@ impl PendingImports {
             progress.registration_number.is_none_or(|number| number == registration.number);
         if is_current && (progress.phase == "done" || !emitted.files.is_empty()) {
             self.imported.insert(name.to_owned());
-        } else if !self.imported.contains(name) {
+        } else if !self.imported.contains(name) && earliest.is_none() {
             self.unreported.insert(
                 name.to_owned(),
                 progress.phase == "failed" || progress.failing_since_ms > 0,
@@ -118,9 +129,14 @@ impl PendingImports {
         let files = if progress.emitted.is_some() { &emitted.files } else { &progress.version };
         let [first_import, files] = [&emitted.first_import, files]
             .map(|text| self.sharding.translate(text.parse().unwrap_or_default()));
+        let is_reported =
+            registration.number > 0 && progress.registration_number == Some(registration.number);
+        if earliest.is_none() && is_reported && progress.phase == "done" {
+            self.earliest.insert(name.to_owned(), (registration.number, first_import.clone()));
+        }
         self.unread.insert(
             name.to_owned(),
-            Emitted { first_import, files, is_emitting: progress.phase == "emitting" },
+            Emitted { first_import, earliest, files, is_emitting: progress.phase == "emitting" },
         );
     }
 
@@ -153,7 +169,7 @@ impl PendingImports {
         &'a mut self,
         read: &'a VersionToken,
     ) -> impl Iterator<Item = (&'a str, Pending)> {
-        self.unread.retain(|_, Emitted { first_import, files, is_emitting }| {
+        self.unread.retain(|_, Emitted { first_import, files, is_emitting, .. }| {
             let is_unread = *is_emitting || is_beyond(first_import, read) || is_beyond(files, read);
             if !is_unread {
                 self.settled.merge(first_import);
@@ -165,14 +181,9 @@ impl PendingImports {
             (name.as_str(), if *has_failed { Pending::FailedImport } else { Pending::Import })
         });
         unreported.chain(self.unread.iter().map(|(name, emitted)| {
-            (
-                name.as_str(),
-                if is_beyond(&emitted.first_import, read) {
-                    Pending::Import
-                } else {
-                    Pending::Push
-                },
-            )
+            let mut imports = emitted.earliest.iter().chain([&emitted.first_import]);
+            let is_absent = imports.all(|version| is_beyond(version, read));
+            (name.as_str(), if is_absent { Pending::Import } else { Pending::Push })
         }))
     }
 }
@@ -210,9 +221,14 @@ mod tests {
             phase: phase.into(),
             version: "g1.0:900".into(),
             emitted,
+            registration_number: Some(1),
             ..Default::default()
         };
-        pending.update("shop", Some(&Registration::default()), Some(&row));
+        pending.update("shop", Some(&registration(1)), Some(&row));
+    }
+
+    fn registration(number: u64) -> Registration {
+        Registration { number, ..Default::default() }
     }
 
     fn state(pending: &mut PendingImports, read: &str) -> Option<Pending> {
@@ -243,12 +259,24 @@ mod tests {
     }
 
     #[test]
+    fn repository_stays_imported_when_the_coordination_store_is_lost() {
+        let mut pending = tracker();
+        report(&mut pending, "done", ["g1.0:5", "g1.0:5"]);
+        pending.update("shop", None, None);
+        pending.update("shop", Some(&registration(1)), None);
+        assert_eq!(state(&mut pending, "g1.0:5"), None);
+        report(&mut pending, "done", ["g1.0:10", "g1.0:10"]);
+        assert_eq!(state(&mut pending, "g1.0:5"), Some(Pending::Push));
+        assert_eq!(state(&mut pending, "g1.0:4"), Some(Pending::Import));
+    }
+
+    #[test]
     fn repository_that_is_added_again_is_a_new_import() {
         let mut pending = tracker();
         report(&mut pending, "done", ["g1.0:5", "g1.0:5"]);
         pending.update("shop", None, None);
         assert_eq!(state(&mut pending, "g1.0:1,1:1"), None);
-        pending.update("shop", Some(&Registration::default()), None);
+        pending.update("shop", Some(&registration(2)), None);
         assert_eq!(state(&mut pending, "g1.0:9,1:9"), Some(Pending::Import));
     }
 }

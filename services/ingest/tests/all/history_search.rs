@@ -31,11 +31,13 @@ fn scan(fixture: &Fixture, request: HistoryRequest) -> (Scan, String) {
     (scan.unwrap(), next)
 }
 
-/// Returns the matching paths, and checks that the trend counts the same files.
+/// Returns the matching paths, and checks that the trend counts the same files or also has a gap.
 pub fn paths(fixture: &Fixture, repo: &Repo, query: &str) -> Vec<String> {
     let (scan, _) = scan(fixture, request(repo, query, 100));
     let trend = read(fixture, HistoryPart::Trend, request(repo, query, 0)).unwrap().trend.unwrap();
-    assert_eq!(trend.points[0].num_files, scan.files.len() as u64, "{query}");
+    assert_eq!(trend.gap.is_empty(), scan.gaps.is_empty(), "{query}");
+    let counted = trend.points.first().map(|point| point.num_files);
+    assert_eq!(counted, scan.gaps.is_empty().then_some(scan.files.len() as u64), "{query}");
     scan.files.into_iter().map(|file| file.path).collect()
 }
 

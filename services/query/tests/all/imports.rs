@@ -10,8 +10,12 @@ use ax_query_node::{Deps, QueryNode};
 use serde_json::json;
 use std::sync::Arc;
 
+async fn summary(node: &QueryNode, query: &str) -> serde_json::Value {
+    get(node, &format!("/api/v1/search?q={query}")).await.json()["summary"].take()
+}
+
 async fn advice(node: &QueryNode, query: &str) -> String {
-    get(node, &format!("/api/v1/search?q={query}")).await.json()["summary"]["advice"].to_string()
+    summary(node, query).await["advice"].to_string()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -33,7 +37,12 @@ async fn an_empty_answer_names_what_is_not_indexed_yet() {
         let progress =
             IngestProgress { name: "shop".into(), phase, version, failure, ..Default::default() };
         cluster.put(&progress, Expect::Any, None).await.unwrap();
-        eventually(told, || async { advice(&node, "needle").await.contains(told) }).await;
+        // A first import is a gap, and a push is only a notice.
+        let field = if progress.phase == "done" { "advice" } else { "coverage" };
+        eventually(told, || async {
+            summary(&node, "needle").await[field].to_string().contains(told)
+        })
+        .await;
         assert!(get(&node, "/api/v1/symbols?q=needle").await.text.contains(told));
         for (tool, arguments) in [
             ("search_code", json!({"query": "needle"})),
@@ -42,7 +51,7 @@ async fn an_empty_answer_names_what_is_not_indexed_yet() {
         ] {
             eventually(tool, || async { call(&node, tool, &arguments).await.contains(told) }).await;
         }
-        assert!(!advice(&node, "needle+repo:web").await.contains("shop"));
+        assert!(!summary(&node, "needle+repo:web").await.to_string().contains("shop"));
     }
     corpus.write(0, &[("shop", "b.txt", "hay\n")]).await;
     eventually("all is there", || async { !advice(&node, "needle").await.contains("shop") }).await;

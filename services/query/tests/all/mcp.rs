@@ -117,7 +117,7 @@ resolve_symbol {"repo": "shop", "path": "src/cart.rs", "line": 1, "column": 4, "
 resolve_symbol {"repo": "shop", "path": "src/cart.rs", "line": 1, "name": "tot"} → line 1 does not contain `tot`|the line is: fn total() {
 resolve_symbol {"repo": "shop", "path": "src/cart.rs", "line": 1} → either `name` or `column` is required
 outline_file {"repo": "shop", "path": "./src/cart.rs"} → 1 definition; complete=yes|1-3 function total: fn total() {
-outline_file {"repo": "shop", "path": "long.txt"} → No outline, because the file's language has no grammar
+outline_file {"repo": "shop", "path": "long.txt"} → complete=no|note: Results may be incomplete: there is no outline, because the file's language has no grammar
 outline_file {"repo": "shop", "path": "dump.sql"} → has no indexed text: too-large
 list_files {"repo": "shop"} → 5 paths; complete=yes|a b/|dump.sql|long.txt|src/|wide.txt
 list_files {"repo": "shop", "glob": "*.py"} → no path matches `glob`

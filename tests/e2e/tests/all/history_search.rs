@@ -65,6 +65,16 @@ async fn index(api: &Api, repo: &GitRepo, flags: &[&str]) {
     ax(api, &[&["repos", "add", repo.path().to_str().unwrap(), "--wait"], flags].concat()).await;
 }
 
+async fn wait_until_history_is_unindexed(api: &Api) {
+    let is_unindexed = async || {
+        let summary = &api.search("type:commit", &[]).await?["summary"];
+        ensure!(summary["num_files"] == 0, "{summary}");
+        ensure!(summary["coverage"]["gaps"][0]["kind"] == "not_indexed", "{summary}");
+        Ok(())
+    };
+    eventually(WITHIN, "history is not indexed", is_unindexed).await.unwrap();
+}
+
 async fn compare(api: &Api, repo: &GitRepo, query: &str, log: &str) -> anyhow::Result<usize> {
     let wanted = repo
         .git(&["log", "--format=%H", "-E"].into_iter().chain(log.split(' ')).collect::<Vec<_>>())
@@ -220,7 +230,7 @@ async fn the_index_follows_branches_force_pushes_and_settings() {
     agrees("type:commit", "--all").await;
 
     index(api, repo, &["--history", "off"]).await;
-    agrees("type:commit", "-0").await;
+    wait_until_history_is_unindexed(api).await;
     server.no_panics().unwrap();
 }
 
@@ -258,7 +268,7 @@ async fn deleted_files_are_purged_with_their_copies_and_hidden_by_the_setting() 
     let mut server =
         Standalone::spawn(&data, &[], &[("AX_INGEST__HISTORY", "false")]).await.unwrap();
     server.ready().await.unwrap();
-    counts(server.api(), "type:commit", 0).await;
+    wait_until_history_is_unindexed(server.api()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

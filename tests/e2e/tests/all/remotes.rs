@@ -130,7 +130,11 @@ async fn refused(setup: &Setup) -> anyhow::Result<()> {
     // The rest goes on.
     setup.repo.write("src/more.rs", "fn meanwhile() {}\n")?;
     setup.repo.commit("meanwhile").await?;
-    setup.api().wait_for_count("content:meanwhile", 4, FRESH_WITHIN).await
+    let imported = "content:meanwhile -repo:^wrong$ -repo:^away";
+    setup.api().wait_for_count(imported, 4, FRESH_WITHIN).await?;
+    let summary = &setup.api().search("content:meanwhile", &[]).await?["summary"];
+    ensure!(summary["coverage"]["gaps"].as_array().map(Vec::len) == Some(3), "{summary}");
+    Ok(())
 }
 
 /// No password in what is shown and logged.

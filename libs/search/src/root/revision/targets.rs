@@ -87,7 +87,7 @@ impl Root {
             }
             if let ([], [reason, ..], RevisionTerm::Range(..)) =
                 (&found[..], &unknown[..], matcher.revision_term())
-                && own.gaps().is_empty()
+                && self.gaps().is_empty()
             {
                 let message =
                     format!("no selected repository has the range {}: {reason}", matcher.source());

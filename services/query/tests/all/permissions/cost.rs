@@ -50,9 +50,7 @@ async fn node_of(numbers: impl Iterator<Item = usize>) -> (QueryNode, Site) {
         };
         site.corpus.write_with(shard, names.len() as u64, fill).await;
     }
-    let register = async |(_, name): &(usize, String)| {
-        site.put(&Registration { name: name.clone(), ..Default::default() }).await
-    };
+    let register = async |(_, name): &(usize, String)| site.register_imported(name).await;
     futures::stream::iter(&names).for_each_concurrent(256, register).await;
     let grants = ["few", "most"].map(|group| grant(group, &format!("git.example/{group}/*")));
     (site.start(site.config("solo", &grants)).await, site)

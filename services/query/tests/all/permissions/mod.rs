@@ -17,7 +17,7 @@ mod twins;
 mod world;
 
 use crate::support::{self, Corpus, Got, eventually, get, send};
-use ax_cluster::{Cluster, Registration};
+use ax_cluster::{Cluster, IngestProgress, Registration};
 use ax_coordination::{
     Expect,
     embedded::{EmbeddedConfig, EmbeddedStore},
@@ -66,9 +66,15 @@ impl Site {
             site.corpus.write(shard, &files).await;
         }
         for name in repos {
-            site.put(&Registration { name: (*name).into(), ..Default::default() }).await;
+            site.register_imported(name).await;
         }
         site
+    }
+
+    async fn register_imported(&self, name: &str) {
+        self.put(&IngestProgress { name: name.into(), phase: "done".into(), ..Default::default() })
+            .await;
+        self.put(&Registration { name: name.into(), ..Default::default() }).await;
     }
 
     async fn put(&self, record: &impl ax_cluster::Record) {

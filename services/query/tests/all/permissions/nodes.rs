@@ -26,7 +26,7 @@ fn member(site: &Site, id: &str) -> QueryConfig {
 async fn a_large_set_reaches_other_nodes_and_nobody_else_may_name_one() {
     let site = Site::of(&["hidden", "web/a"]).await;
     for number in 0..200 {
-        site.put(&Registration { name: format!("web/{number}"), ..Default::default() }).await;
+        site.register_imported(&format!("web/{number}")).await;
     }
     let (a, b) = (site.start(member(&site, "a")).await, site.start(member(&site, "b")).await);
     eventually("an answer of the other node", || async {

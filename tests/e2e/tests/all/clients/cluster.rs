@@ -121,9 +121,9 @@ async fn links(cluster: &mut Cluster, repo: &GitRepo) {
     assert_eq!(stranger.send().await.unwrap().status(), 401);
     cluster.kill9("ingest").unwrap();
     shows("ingest is unreachable", ">later<").await.unwrap();
-    let (_, answer) = node.get("/api/v1/search", &[("q", "needle rev:main~1")]).await.unwrap();
-    assert_eq!(answer["summary"]["partial"], true, "{answer}");
-    assert!(answer["summary"]["missing"].to_string().contains("ingest is unreachable"), "{answer}");
+    let (status, answer) = node.get("/api/v1/search", &[("q", "needle rev:main~1")]).await.unwrap();
+    assert!(status == 503 && answer["code"] == "AX-A026", "{answer}");
+    assert!(answer["message"].to_string().contains("ingest is unreachable"), "{answer}");
 }
 
 /// Ingest serves history to a query node with the cluster's certificate, and not to one from another CA.

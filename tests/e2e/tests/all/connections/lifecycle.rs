@@ -141,14 +141,15 @@ async fn what_a_listing_misses_is_not_public_and_a_namesake_inherits_nothing() {
     // While git cannot fetch the new one, all that has the name is of the former.
     host.state().refuses_git = true;
     host.change(9, |it| it.path = private.path);
+    let search = async || watch.api.search(WORD, &[("all", "true")]).await.unwrap();
     let is_failing = async || {
-        assert!(!found(&watch.api).await?.contains(&name), "the former is found");
+        assert!(!search().await["files"].to_string().contains(&name), "the former is found");
         let repo = watch.api.repo(&name).await?;
         ensure!(repo["failing"] == true, "{repo}");
         Ok(())
     };
     eventually(WITHIN, "the new one is registered", is_failing).await.unwrap();
-    assert!(!found(&watch.api).await.unwrap().contains(&name));
+    assert!(!search().await["files"].to_string().contains(&name));
     host.state().refuses_git = false;
     watch.until_true("replaced", async {}).await;
 }

@@ -39,6 +39,7 @@ impl World {
             variables,
             shards: 2,
             lease_ttl: Duration::from_secs(60),
+            has_own_broker: true, // a purge waits until Kafka has deleted its records
             ..Settings::default()
         };
         let cluster = Cluster::start("coverage", settings).await.unwrap();

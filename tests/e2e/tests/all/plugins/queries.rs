@@ -137,7 +137,7 @@ async fn a_command_finds_what_its_caller_may_read() {
     };
     assert_eq!(
         post("/api/v1/x/lister", json!({"arguments": ["needle"]})).await,
-        (200, json!({"output": "shop"}))
+        (200, json!({"output": "shop", "coverage": {"complete": true, "gaps": []}}))
     );
     assert!(!reader.search("needle select:tag", &[]).await.unwrap().to_string().contains("b.txt"));
     assert_eq!(post("/api/v1/plugins/lister", json!({"remove": {}})).await.0, 403);
