@@ -7,7 +7,7 @@ from wit_world import File, Span, Verdict, Verdict_Keep, Verdict_Redact, Verdict
 # Files that are left out.
 NAMES = {".env", ".netrc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519"}
 # The prefix of each token, the minimum length of the rest, and its punctuation, with a hyphen last.
-TOKENS = [
+TOKENS: list[tuple[str, int, str]] = [
     # `ax plugin new` inserts the token formats here.
 ]
 # The group of each is the secret. They match bytes, since places count those.
