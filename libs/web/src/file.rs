@@ -20,7 +20,7 @@ use ax_query_node_search::{
     leaf::convert,
     root::{FoundFile, describe_stale},
 };
-use ax_syntax::{Budget, Definition, Kind, Token, outline_rows};
+use ax_syntax::{Budget, Definition, Kind, OutlineError, Token, outline_rows};
 use ax_telemetry::blocking;
 use axum::response::Response;
 use maud::{Markup, html};
@@ -91,7 +91,9 @@ async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, CodedErr
     let file = version.file.clone();
     let find = move || {
         let has_names = parsed.query.atoms().iter().any(|it| matches!(it.0, Atom::Sym { .. }));
-        let definitions = if has_names { outline_definitions(&file) } else { Vec::new() };
+        // If the file cannot be parsed, its outline says so.
+        let definitions =
+            if has_names { outline_definitions(&file).unwrap_or_default() } else { Vec::new() };
         let stop = Stop::at(Instant::now() + MATCHING_TIME);
         matching_lines(&parsed.query, &file.text, &definitions, MAX_LINES, &stop)
             .map_err(|error| CodedError::new(error.code(), error.to_string()))
@@ -264,7 +266,12 @@ impl Shown {
 }
 
 fn outline(file: &FoundFile) -> Markup {
-    let mut all = outline_definitions(file);
+    let mut all = match outline_definitions(file) {
+        Ok(all) => all,
+        Err(error) => {
+            return outline_panel(&html! { li class="note" { "Not available: " (error) "." } });
+        }
+    };
     all.retain(|it| !matches!(it.kind, Kind::Field | Kind::Variant));
     if all.is_empty() {
         return Markup::default();
@@ -284,6 +291,10 @@ fn outline(file: &FoundFile) -> Markup {
         }
         @if left_out > 0 { li class="note" { "and " (left_out) " more" } }
     };
+    outline_panel(&items)
+}
+
+fn outline_panel(items: &Markup) -> Markup {
     html! {
         nav id="outline" aria-label="Outline" {
             details open { summary { "Outline" } ul { (items) } }
@@ -291,11 +302,10 @@ fn outline(file: &FoundFile) -> Markup {
     }
 }
 
-fn outline_definitions(file: &FoundFile) -> Vec<Definition> {
+fn outline_definitions(file: &FoundFile) -> Result<Vec<Definition>, OutlineError> {
     let budget = Budget { max_bytes: code::MAX_BYTES, timeout: Duration::from_millis(300) };
-    let language = ax_syntax::find_language(&file.language);
-    let outline = language.and_then(|it| ax_syntax::outline(it, &file.text, &budget).ok()?);
-    outline.unwrap_or_default().definitions
+    let Some(language) = ax_syntax::find_language(&file.language) else { return Ok(Vec::new()) };
+    Ok(ax_syntax::outline(language, &file.text, &budget)?.unwrap_or_default().definitions)
 }
 
 /// Renders the part of a long line around its matches, or its beginning. The note comes first,
@@ -307,4 +317,18 @@ fn long_line(line: &str, found: Option<&Line>) -> Markup {
     };
     let note = "This long line is truncated. To see it all, select Raw or clone the repository.";
     html! { div { p class="note" { (note) } (part) } }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn outline_of_a_large_file_says_why_it_is_missing() {
+        let text = vec![b'\n'; code::MAX_BYTES + 1].into();
+        let file = FoundFile { language: "Python".into(), text, ..Default::default() };
+        assert!(
+            outline(&file).into_string().contains("Not available: the file is too big to parse.")
+        );
+    }
 }

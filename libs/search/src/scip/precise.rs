@@ -108,7 +108,7 @@ impl PreciseIndex for ScipIndex {
             |file: &SourceFile, document: &StoredDocument, is_wanted: &dyn Fn(&str) -> bool| {
                 let subtypes = extending(document, |it| &it.implements, is_wanted);
                 let is_subtype = |id: &str| subtypes.iter().any(|it| it.id == id);
-                definitions_in(file, document, &is_subtype, root, cursor)
+                definitions_in(&lookup, file, document, &is_subtype, root, cursor)
             };
         let repositories = users(&lookup, home).await;
         let found = lookup.search(repositories, &lookup.symbols, Role::Extends, read).await;
@@ -137,7 +137,7 @@ async fn find_definitions(
     cursor: &Cursor,
 ) -> (Vec<Found>, Option<String>) {
     let read = |file: &SourceFile, document: &StoredDocument, is_wanted: &dyn Fn(&str) -> bool| {
-        definitions_in(file, document, is_wanted, root, cursor)
+        definitions_in(lookup, file, document, is_wanted, root, cursor)
     };
     let (own, symbols) = (&lookup.own, &lookup.symbols);
     let found = lookup.search(vec![own.clone()], symbols, Role::Defines, read).await;
@@ -172,6 +172,7 @@ async fn users(lookup: &Lookup<'_>, home: Option<String>) -> Vec<Uploads> {
 }
 
 fn definitions_in(
+    lookup: &Lookup<'_>,
     file: &SourceFile,
     document: &StoredDocument,
     is_wanted: &dyn Fn(&str) -> bool,
@@ -208,8 +209,10 @@ fn definitions_in(
             stored.shares_references.iter().map(|it| SymbolId::new(it)).collect();
         Found { symbol, description: description.unwrap_or_default(), shares_references }
     };
-    let spans = document.annotate(file).spans(|symbol| is_wanted(&symbol.id)).into_iter();
-    spans.filter(|span| span.occurrence.is_definition).take(MAX_OCCURRENCES).map(found).collect()
+    let mut spans = document.annotate(file).spans(|symbol| is_wanted(&symbol.id));
+    spans.retain(|span| span.occurrence.is_definition);
+    lookup.truncate(&mut spans, MAX_OCCURRENCES);
+    spans.into_iter().map(found).collect()
 }
 
 fn references_in(
