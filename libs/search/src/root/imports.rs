@@ -56,7 +56,9 @@ impl Root {
         for answer in lists.into_iter().filter_map(|list| list.answer) {
             read.raise(ShardId(answer.shard), Offset(answer.position));
         }
-        self.record(self.import_gaps(&read, is_wanted));
+        // The index lists an unreadable file as skipped, so only a search of the text lacks it.
+        let gaps = self.import_gaps(&read, is_wanted).into_iter();
+        self.record(gaps.filter(|gap| gap.code == Code::NotImported.as_str()));
     }
 
     /// Finds out which unreported repositories the index has. This must precede the search, which
@@ -93,21 +95,32 @@ impl Root {
         own.with_all_gaps(summary)
     }
 
-    /// Returns a gap for each wanted repository whose first import version `read` lacks.
+    /// Returns a gap for each wanted repository whose first import version `read` lacks, or that
+    /// has unreadable files.
     pub(super) fn import_gaps(
         &self,
         read: &VersionToken,
         is_wanted: impl Fn(&str) -> bool,
     ) -> Vec<Missing> {
         let gap = |(name, state): (String, Pending)| {
-            let (kind, state) = if state == Pending::FailedImport {
-                (GapKind::Unreadable, "could not be imported; `ax repos` gives the reason")
-            } else {
-                (GapKind::Indexing, "is still being indexed")
+            let (kind, code, state) = match state {
+                Pending::FailedImport => (
+                    GapKind::Unreadable,
+                    Code::NotImported,
+                    "could not be imported; `ax repos` gives the reason",
+                ),
+                Pending::UnreadableFiles => (
+                    GapKind::Unreadable,
+                    Code::RepositoryCorrupt,
+                    "has files or submodules that could not be read; `ax repos` gives the reason",
+                ),
+                Pending::Import | Pending::Push => {
+                    (GapKind::Indexing, Code::NotImported, "is still being indexed")
+                }
             };
             Missing {
                 kind: kind.into(),
-                ..self.gap(&name, Code::NotImported, format!("the repository {name} {state}"))
+                ..self.gap(&name, code, format!("the repository {name} {state}"))
             }
         };
         self.pending(read, |name, state| state != Pending::Push && is_wanted(name))

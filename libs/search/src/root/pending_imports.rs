@@ -5,7 +5,7 @@ use crate::cluster_view::ClusterView;
 use ax_cluster::{Cursor, IngestProgress, Registration};
 use ax_model::{Sharding, VersionToken};
 use std::{
-    collections::{BTreeMap, HashMap, HashSet},
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
     time::{Duration, Instant},
 };
 
@@ -23,6 +23,8 @@ pub(super) struct PendingImports {
     checked_at: Option<Instant>,
     /// The repositories that are known to have completed a first import.
     imported: HashSet<String>,
+    /// The repositories with files or submodules that ingest could not read in its last finished step.
+    partly_read: BTreeSet<String>,
     /// The first import that was reported for each registration, with the registration's number. This
     /// outlives a loss of the coordination store, after which ingest reports every import as the first.
     earliest: HashMap<String, (u64, VersionToken)>,
@@ -45,6 +47,7 @@ struct Emitted {
 pub(super) enum Pending {
     Import,
     FailedImport,
+    UnreadableFiles,
     Push,
 }
 
@@ -57,6 +60,7 @@ impl PendingImports {
             unreported: BTreeMap::new(),
             checked_at: None,
             imported: HashSet::new(),
+            partly_read: BTreeSet::new(),
             earliest: HashMap::new(),
             unread: BTreeMap::new(),
             settled: VersionToken::new(sharding.generation),
@@ -102,6 +106,7 @@ impl PendingImports {
         let was_unreported = self.unreported.remove(name).is_some();
         let Some(registration) = registration.filter(|row| !row.removed) else {
             self.imported.remove(name);
+            self.partly_read.remove(name);
             if registration.is_some() {
                 self.earliest.remove(name);
             }
@@ -124,6 +129,13 @@ impl PendingImports {
             );
             self.checked_at = self.checked_at.filter(|_| was_unreported);
             return;
+        }
+        if progress.phase == "done" {
+            if progress.failure.is_empty() {
+                self.partly_read.remove(name);
+            } else {
+                self.partly_read.insert(name.to_owned());
+            }
         }
         // An older release reports only one version, for files and commits.
         let files = if progress.emitted.is_some() { &emitted.files } else { &progress.version };
@@ -159,7 +171,7 @@ impl PendingImports {
         self.checked_at = Some(Instant::now());
     }
 
-    /// Checks whether `at` could list a repository that `is_wanted`, at any version.
+    /// Checks whether `at` could list an import or a push of a repository that `is_wanted`, at any version.
     pub(super) fn has_any(&self, is_wanted: impl Fn(&str) -> bool) -> bool {
         self.unreported.keys().chain(self.unread.keys()).any(|name| is_wanted(name))
     }
@@ -180,7 +192,9 @@ impl PendingImports {
         let unreported = self.unreported.iter().map(|(name, has_failed)| {
             (name.as_str(), if *has_failed { Pending::FailedImport } else { Pending::Import })
         });
-        unreported.chain(self.unread.iter().map(|(name, emitted)| {
+        let partly_read =
+            self.partly_read.iter().map(|name| (name.as_str(), Pending::UnreadableFiles));
+        unreported.chain(partly_read).chain(self.unread.iter().map(|(name, emitted)| {
             let mut imports = emitted.earliest.iter().chain([&emitted.first_import]);
             let is_absent = imports.all(|version| is_beyond(version, read));
             (name.as_str(), if is_absent { Pending::Import } else { Pending::Push })

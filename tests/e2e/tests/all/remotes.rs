@@ -239,8 +239,10 @@ async fn submodules_are_searched() {
     let away = format!("http://127.0.0.1:{}/x", free_port().unwrap());
     app.git(&["config", "-f", ".gitmodules", "submodule.libs/lib.url", &away]).await.unwrap();
     app.commit("with a wrong address").await.unwrap();
-    api.wait_for_count("inner_needle", 0, FRESH_WITHIN).await.unwrap();
     eventually(FRESH_WITHIN, "it is told", async || {
+        let summary = &api.search("inner_needle", &[]).await?["summary"];
+        ensure!(summary["num_files"] == 0, "{summary}");
+        ensure!(summary["coverage"]["gaps"][0]["kind"] == "unreadable", "{summary}");
         let repo = api.repo("app").await?;
         ensure!(repo["failing"] == true, "{repo}");
         let shown = server.client(&["repos", "show", "app"]).await?;
@@ -254,6 +256,8 @@ async fn submodules_are_searched() {
     })
     .await
     .unwrap();
+    app.git(&["revert", "--no-edit", "HEAD"]).await.unwrap();
+    api.wait_for_count("inner_needle", 1, FRESH_WITHIN).await.unwrap();
     server.no_panics().unwrap();
 }
 
