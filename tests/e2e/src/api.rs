@@ -214,6 +214,13 @@ fn documents_of(answer: &Value) -> anyhow::Result<Documents> {
     Ok(documents)
 }
 
+/// Checks whether a search is complete, or has only gaps with these codes.
+pub(crate) fn is_complete_except(summary: &Value, codes: &[&str]) -> bool {
+    let is_allowed = |gap: &Value| codes.iter().any(|code| gap["code"] == *code);
+    let gaps = summary["coverage"]["gaps"].as_array().filter(|gaps| !gaps.is_empty());
+    summary["partial"] == false || gaps.is_some_and(|gaps| gaps.iter().all(is_allowed))
+}
+
 /// Whether all that the answer lacks are changes that cannot be read, since the stream is away. Answers say so after
 /// 15 s, and on a busy machine Kafka takes longer to start again. The same applies to ingest, after 30 s.
 pub(crate) fn stream_is_away(summary: &Value) -> bool {

@@ -36,10 +36,15 @@ impl Probe {
     /// Asks `q`, which exactly `num_files` files match, at `api`. Every node behind `api` must show them already: without
     /// a version token, one may be a moment behind another.
     pub fn start(api: &Api, q: &str, num_files: u64) -> Self {
+        Self::start_allowing(api, q, num_files, &[])
+    }
+
+    /// Like [`Self::start`], but allows gaps with these codes. Every file must still be found.
+    pub fn start_allowing(api: &Api, q: &str, num_files: u64, codes: &'static [&str]) -> Self {
         let seen = Arc::new(Seen::default());
         let mut clients = JoinSet::new();
         for _ in 0..CLIENTS {
-            clients.spawn(ask(api.clone(), q.to_owned(), num_files, seen.clone()));
+            clients.spawn(ask(api.clone(), q.to_owned(), num_files, codes, seen.clone()));
         }
         Self { seen, _clients: clients }
     }
@@ -75,14 +80,14 @@ impl Probe {
     }
 }
 
-async fn ask(api: Api, q: String, num_files: u64, seen: Arc<Seen>) {
+async fn ask(api: Api, q: String, num_files: u64, codes: &[&str], seen: Arc<Seen>) {
     let began = tokio::time::Instant::now();
     let mut pace = tokio::time::interval(PAUSE);
     pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         pace.tick().await;
         let asked = tokio::time::Instant::now();
-        let result = ask_once(&api, &q, num_files).await;
+        let result = ask_once(&api, &q, num_files, codes).await;
         let took = asked.elapsed();
         match result {
             Ok(()) => {
@@ -99,10 +104,13 @@ async fn ask(api: Api, q: String, num_files: u64, seen: Arc<Seen>) {
     }
 }
 
-async fn ask_once(api: &Api, q: &str, num_files: u64) -> anyhow::Result<()> {
+async fn ask_once(api: &Api, q: &str, num_files: u64, codes: &[&str]) -> anyhow::Result<()> {
     let answer = api.search(q, &[("limit", "1000"), ("timeout", TIMEOUT)]).await?;
     let summary = &answer["summary"];
-    ensure!(summary["partial"] == false || stream_is_away(summary), "partial: {summary}");
+    ensure!(
+        crate::api::is_complete_except(summary, codes) || stream_is_away(summary),
+        "partial: {summary}"
+    );
     let returned = answer["files"].as_array().map_or(0, Vec::len) as u64;
     let found = summary["num_files"].as_u64();
     ensure!(

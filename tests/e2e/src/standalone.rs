@@ -93,7 +93,8 @@ impl Standalone {
         eventually(IMPORTED_WITHIN, &what, async || {
             let options = [("wait_for", token.as_str()), ("limit", "1"), ("timeout", "10s")];
             let answer = api.search("repo:.", &options).await?;
-            ensure!(answer["summary"]["partial"] == false, "{}", answer["summary"]);
+            let summary = &answer["summary"];
+            ensure!(crate::api::is_complete_except(summary, &["AX-R002"]), "{summary}");
             Ok(())
         })
         .await

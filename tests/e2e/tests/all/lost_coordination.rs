@@ -14,6 +14,9 @@ use std::{fs, time::Duration};
 
 const WITHIN: Duration = Duration::from_secs(180);
 const FILES: u64 = 40;
+/// Ingest imports everything again. A query node that has not seen the earlier import of the same
+/// registration reports this as a first import.
+const IMPORTING: &[&str] = &["AX-R011"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_emptied_etcd_is_filled_again() {
@@ -33,10 +36,13 @@ async fn an_emptied_etcd_is_filled_again() {
     gone.commit("last").await.unwrap();
     register(&front, &gone).await.unwrap();
     done(&front, &["gone"]).await.unwrap();
+    for node in QUERY_NODES {
+        cluster.api(node).unwrap().wait_for_count("last seen", 1, WITHIN).await.unwrap();
+    }
     let last_seen = gone.documents().await.unwrap();
     fs::rename(gone.path(), folder.join("elsewhere")).unwrap(); // in one step: never without branches
     is_missed(&front, "gone").await.unwrap();
-    let probe = Probe::start(&front, "number", 2 * FILES);
+    let probe = Probe::start_allowing(&front, "number", 2 * FILES, IMPORTING);
 
     cluster.empty_etcd().await.unwrap();
     register(&front, &repo).await.unwrap(); // at the worst moment: nothing is restored yet
@@ -86,7 +92,7 @@ async fn a_standalone_server_finds_its_records_again() {
     // On a machine with another number of cores.
     let mut server = Standalone::spawn(&data, &[], &[("AX_CLUSTER__SHARDS", "2")]).await.unwrap();
     server.ready().await.unwrap();
-    let probe = Probe::start(server.api(), "number", FILES);
+    let probe = Probe::start_allowing(server.api(), "number", FILES, IMPORTING);
     done(server.api(), &["steady"]).await.unwrap();
     repo.write("late.txt", "pushed afterwards\n").unwrap();
     repo.commit("late").await.unwrap();

@@ -40,7 +40,13 @@ async fn object(repo: &GitRepo, revision: &str) -> anyhow::Result<PathBuf> {
 async fn unreadable_files_are_listed(server: &mut Standalone) -> anyhow::Result<()> {
     server.imported("broken").await?;
     let api = server.api();
-    api.wait_for_count("\"contents of whole\" repo:broken", 1, NOTICED_WITHIN).await?;
+    eventually(NOTICED_WITHIN, "the unreadable files are a gap", async || {
+        let summary = &api.search("\"contents of\" repo:broken", &[]).await?["summary"];
+        ensure!(summary["num_files"] == 1, "{summary}");
+        ensure!(summary["coverage"]["gaps"][0]["code"] == "AX-R002", "{summary}");
+        Ok(())
+    })
+    .await?;
     let wanted =
         ["garbled.txt", "missing.txt"].map(|path| (path.to_owned(), "unreadable".to_owned()));
     let skipped = server.skipped("broken").await?;
