@@ -91,7 +91,7 @@ async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, CodedErr
     let file = version.file.clone();
     let find = move || {
         let has_names = parsed.query.atoms().iter().any(|it| matches!(it.0, Atom::Sym { .. }));
-        // If the file cannot be parsed, its outline says so.
+        // The outline panel reports a parse failure.
         let definitions =
             if has_names { outline_definitions(&file).unwrap_or_default() } else { Vec::new() };
         let stop = Stop::at(Instant::now() + MATCHING_TIME);

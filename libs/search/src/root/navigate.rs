@@ -100,6 +100,11 @@ impl ResolvedOptions {
 }
 
 impl Root {
+    /// Waits for a permit to run a lookup. A refusal is recorded as a gap.
+    async fn admit_lookup(&self, deadline: std::time::Instant) -> Result<impl Send, CodedError> {
+        self.inner.admission.enter(deadline).await.inspect_err(|fault| self.record_failure(fault))
+    }
+
     /// Returns the identifier at a position, with its context. Fails with `AX-A013` if there is
     /// none.
     pub async fn place(
@@ -108,12 +113,7 @@ impl Root {
         options: &NavigateOptions,
     ) -> Result<NameAtPosition, CodedError> {
         let resolved = self.resolve_options(options)?;
-        let _permit = self
-            .inner
-            .admission
-            .enter(resolved.deadline)
-            .await
-            .inspect_err(|fault| self.record_failure(fault))?;
+        let _permit = self.admit_lookup(resolved.deadline).await?;
         let (line, column) = (question.line, question.column);
         let repo = RepoName::new(question.repo.as_str()).map_err(|error| {
             CodedError::new(Code::BadRequest, error.to_string()).in_field("repo")
@@ -292,12 +292,7 @@ impl Root {
         resolved: &ResolvedOptions,
         question: Question,
     ) -> Result<(Vec<NavigateResponse>, Summary), CodedError> {
-        let _permit = self
-            .inner
-            .admission
-            .enter(resolved.deadline)
-            .await
-            .inspect_err(|fault| self.record_failure(fault))?;
+        let _permit = self.admit_lookup(resolved.deadline).await?;
         let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
             .with_symbol_lookup(!matches!(question, Question::Paths(_)));
         self.check_imports(resolved.deadline).await;
