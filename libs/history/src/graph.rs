@@ -51,6 +51,7 @@ pub(crate) type Found = Option<(EntryMode, ObjectId)>;
 pub struct Graph<'a> {
     pub(crate) repo: &'a Repository,
     deadline: Instant,
+    is_interrupted: &'a dyn Fn() -> bool,
     /// The commits whose parents a shallow clone omits.
     pub(crate) shallow: FxHashSet<ObjectId>,
     /// Entries by tree and name. Neighbouring commits share most of their trees.
@@ -76,10 +77,16 @@ impl<'a> Graph<'a> {
         Self {
             repo,
             deadline,
+            is_interrupted: &|| false,
             shallow,
             entries: RefCell::default(),
             num_rename_steps: Cell::new(0),
         }
+    }
+
+    /// Ends the deadline early, as soon as `is_interrupted`. The function must then stay true.
+    pub fn interrupted_by(self, is_interrupted: &'a dyn Fn() -> bool) -> Self {
+        Self { is_interrupted, ..self }
     }
 
     /// Returns the parents of a commit. As in git, the oldest commits of a shallow clone have none.
@@ -126,7 +133,11 @@ impl<'a> Graph<'a> {
 
     /// Fails if the deadline has passed.
     pub fn check_deadline(&self) -> Result<()> {
-        if Instant::now() < self.deadline { Ok(()) } else { Err(HistoryError::Timeout) }
+        if Instant::now() < self.deadline && !(self.is_interrupted)() {
+            Ok(())
+        } else {
+            Err(HistoryError::Timeout)
+        }
     }
 
     /// Returns how many pieces of files rename detection has compared so far.

@@ -25,11 +25,13 @@ use ax_proto::cluster::{
 };
 use detect::Effort;
 use gix::ObjectId;
+use prost::Message as _;
 
 /// Limits the size of a checkpoint.
 const MAX_TIPS_OVER_LIMIT: usize = 2_000;
-/// With this many deferred pushes, ingest waits for the check of the next one.
-const MAX_DEFERRED: usize = 16;
+/// The room for deferred pushes in a checkpoint: about 2,000 with one branch. Once it is full, ingest
+/// waits for the check of the next push, because the alternative is to lose events.
+const MAX_DEFERRED_BYTES: usize = 256 << 10;
 
 /// A movement of a repository's branches.
 #[derive(Clone)]
@@ -85,8 +87,11 @@ impl Push {
         if monitors.0.is_empty() {
             return Ok(());
         }
-        let effort =
-            if state.deferred.len() < MAX_DEFERRED { Effort::Quick } else { Effort::Unlimited };
+        let effort = if state.encoded_len() < MAX_DEFERRED_BYTES {
+            Effort::Quick
+        } else {
+            Effort::Unlimited
+        };
         // A monitor's time comes from another node's clock.
         let times = monitors.0.values().map(|monitor| monitor.record.created_at_ms);
         let (at_ms, push) = (times.fold(ax_model::now_ms(), i64::max), self.clone());

@@ -1,7 +1,10 @@
 //! Lets the repositories with waiting commits take turns, one at a time and after all other work.
 
 use super::IngestService;
-use std::collections::{HashSet, VecDeque};
+use std::{
+    collections::{HashSet, VecDeque},
+    sync::atomic::Ordering,
+};
 
 #[derive(Default)]
 pub(super) struct HistoryBacklog {
@@ -34,6 +37,13 @@ impl IngestService {
             }
             self.history.running = Some(name.clone());
             self.start(&name);
+        }
+    }
+
+    /// Ends the history work of a repository's running step, because a push is waiting.
+    pub(super) fn interrupt_history(&self, name: &str) {
+        if let Some(slot) = self.slots.get(name) {
+            slot.is_awaited.store(true, Ordering::Relaxed);
         }
     }
 

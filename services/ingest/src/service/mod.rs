@@ -121,6 +121,7 @@ struct Slot {
     worker: Option<Worker>,
     claim: Option<Arc<dyn Claim>>,
     stop: Arc<AtomicBool>,
+    is_awaited: Arc<AtomicBool>,
     failed: bool,
     /// Triggers for the next step, other than polling.
     causes: Causes,
@@ -219,6 +220,7 @@ impl IngestService {
                 names = changed(&watcher) => {
                     let now = self.begun.elapsed();
                     names.iter().for_each(|name| self.scheduler.changed(name, now));
+                    names.iter().for_each(|name| self.interrupt_history(name));
                 }
                 Some(name) = lost.recv() => self.restart_worker(&name),
                 Some(done) = self.steps.join_next_with_id() => self.ended(done).await,
@@ -247,6 +249,7 @@ impl IngestService {
     }
 
     fn kicked(&mut self, CheckRequest { name, cause, discard }: CheckRequest) {
+        self.interrupt_history(&name);
         self.scheduler.kick(&name, self.begun.elapsed());
         let Some(slot) = self.slots.get_mut(&name) else { return };
         if let Some(cause) = cause {
@@ -389,6 +392,7 @@ impl IngestService {
                     worker: Some(worker),
                     claim: None,
                     stop: Arc::default(),
+                    is_awaited: Arc::default(),
                     failed: false,
                     causes: Causes::default(),
                     last_emission: None,
@@ -435,7 +439,7 @@ impl IngestService {
         }
         let Some(slot) = self.slots.get_mut(name) else { return false };
         let Some(worker) = slot.worker.take() else { return false };
-        slot.stop = Arc::default();
+        (slot.stop, slot.is_awaited) = Default::default();
         let trace =
             StepTrace::begin(name, std::mem::take(&mut slot.causes), slot.last_emission.clone());
         let span = trace.span();
@@ -447,6 +451,7 @@ impl IngestService {
             trust_for: self.scheduler.thorough_every() / 2, // makes every scheduled check a full one
             watcher: self.watcher.clone(),
             stop: slot.stop.clone(),
+            is_awaited: slot.is_awaited.clone(),
             claim: slot.claim.take(),
             discard: slot.discard.take(),
             is_backlog: self.history.running.as_deref() == Some(name),

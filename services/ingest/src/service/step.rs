@@ -31,6 +31,7 @@ pub(super) struct Step {
     pub(super) trust_for: Duration,
     pub(super) watcher: Option<Arc<Watcher>>,
     pub(super) stop: Arc<AtomicBool>,
+    pub(super) is_awaited: Arc<AtomicBool>,
     pub(super) claim: Option<Arc<dyn Claim>>,
     pub(super) discard: Option<Discard>,
     pub(super) worker: Worker,
@@ -105,6 +106,7 @@ impl Step {
         let stop = self.stop.clone();
         let control = Control {
             stop: stop.clone(),
+            is_awaited: self.is_awaited.clone(),
             holds_claim: Arc::new(move || !claim.is_lost() && !stop.load(Ordering::Relaxed)),
             progress: progress.clone(),
             capacity: self.capacity.clone(),

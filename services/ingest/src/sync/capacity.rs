@@ -33,6 +33,8 @@ pub struct Capacity {
     first_scans: Semaphore,
     /// Permits for running the monitors on deferred pushes.
     pub(super) monitor_checks: Arc<Semaphore>,
+    /// Limits the large commits that are compared for the history index.
+    pub(crate) slow_commits: Arc<Semaphore>,
     /// Memory for imports, which hold it while they wait for the indexers.
     import_memory: Budget,
     backpressure: Option<Arc<Backpressure>>,
@@ -58,6 +60,7 @@ impl Capacity {
         let num_cores = std::thread::available_parallelism().map_or(1, usize::from);
         Self {
             first_scans: Semaphore::new(num_cores),
+            slow_commits: Arc::new(Semaphore::new(1)),
             monitor_checks: Arc::new(Semaphore::new(num_cores)),
             imports: Semaphore::new(config.max_concurrent.max(1)),
             import_memory: Budget::new(config.buffer_bytes - for_pushes),

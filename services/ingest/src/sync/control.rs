@@ -14,6 +14,8 @@ use std::{
 pub struct Control {
     /// Flag that cancels the step. Cancellation leaves the recorded state consistent.
     pub stop: Arc<AtomicBool>,
+    /// Set when another push waits, so that the step leaves its remaining commits for later.
+    pub is_awaited: Arc<AtomicBool>,
     /// Checks whether this process still holds its claim on the repository.
     pub holds_claim: ClaimCheck,
     /// Progress of the step.
@@ -36,6 +38,7 @@ impl Control {
     pub fn alone(name: &RepoName, config: &IngestConfig) -> Self {
         Self {
             stop: Arc::default(),
+            is_awaited: Arc::default(),
             holds_claim: Arc::new(|| true),
             progress: Arc::new(Progress::new(name.clone(), now_ms())),
             capacity: Arc::new(Capacity::new(config, None)),

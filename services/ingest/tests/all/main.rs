@@ -27,6 +27,7 @@ mod registered_again;
 mod remotes;
 mod retries;
 mod service;
+mod slow_commit;
 mod submodules;
 mod support;
 mod tags;

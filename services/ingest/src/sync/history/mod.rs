@@ -9,6 +9,7 @@
 //! history is deleted and imported again.
 
 mod slice;
+mod slow_commit;
 mod turn;
 
 pub(super) use slice::delete_commits;
@@ -50,6 +51,8 @@ struct Backlog {
     state: HistoryCheckpoint,
     /// The remaining commits of each pass, oldest first, or `None` until they are listed.
     commits: Vec<Option<Vec<MovedCommit>>>,
+    /// The commit that was too large for a slice.
+    slow: Option<slow_commit::SlowCommit>,
 }
 
 /// Why a turn ended early.

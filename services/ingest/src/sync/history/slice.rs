@@ -1,6 +1,6 @@
 //! Reads the next commits of the newest pass, and encodes them for the change stream.
 
-use super::{Backlog, Failure, turn::open};
+use super::{Backlog, Failure, Scope, slow_commit::SlowCommit, turn::open};
 use crate::{
     IngestConfig, IngestError,
     emit::{Appender, Budget, Outgoing, RecordMaker},
@@ -14,14 +14,25 @@ use ax_proto::cluster::{HistoryCheckpoint, HistoryHead, Registration};
 use gix::ObjectId;
 use prost::Message;
 use std::{
+    cell::OnceCell,
     collections::{BTreeSet, HashSet},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
     time::{Duration, Instant},
 };
-use tokio::{runtime::Handle, sync::mpsc};
+use tokio::{
+    runtime::Handle,
+    sync::{Semaphore, mpsc},
+};
 
-/// A push to the repository waits for the end of a slice, and for its records to be appended.
+/// The time after which a slice starts no further commit.
 const SLICE_TIME: Duration = Duration::from_millis(500);
+/// The time after which a slice abandons its commit, so that the repository can be polled.
+const MAX_SLICE_TIME: Duration = Duration::from_secs(2);
+/// The time for which a push's own commits are not interrupted. One push often causes several notifications.
+const PUSH_GRACE: Duration = Duration::from_millis(200);
 const SLICE_BYTES: u64 = 8 << 20;
 const DELETIONS_PER_APPEND: usize = 1000;
 
@@ -33,6 +44,11 @@ pub(super) struct Slice {
     pub as_of: u32,
     pub blobs: Arc<dyn BlobSink>,
     pub memory: Budget,
+    pub scope: Scope,
+    /// Whether another push waits for the end of this step.
+    pub is_awaited: Arc<AtomicBool>,
+    /// Limits the slow commits of all repositories.
+    pub permits: Arc<Semaphore>,
     pub out: mpsc::Sender<Outgoing>,
 }
 
@@ -40,7 +56,14 @@ impl Slice {
     /// Sends commits to `out`, and removes them from the backlog. Blocking.
     pub fn run(mut self, backlog: &mut Backlog) -> Result<(), Failure> {
         let repo = open(&self.config, &self.registration).map_err(Failure::History)?;
-        let (graph, heads) = (unlimited_graph(&repo), parsed(&backlog.state.heads));
+        let grace = if self.scope == Scope::Push { PUSH_GRACE } else { Duration::ZERO };
+        let (began, is_awaited) = (OnceCell::<Instant>::new(), self.is_awaited.clone());
+        let must_end = || {
+            let limit = if is_awaited.load(Ordering::Relaxed) { grace } else { MAX_SLICE_TIME };
+            began.get().is_some_and(|began| began.elapsed() >= limit)
+        };
+        let graph = unlimited_graph(&repo).interrupted_by(&must_end);
+        let heads = parsed(&backlog.state.heads);
         let head = heads.first().map(|(_, id)| *id);
         let mut reader = CommitReader::new(
             (&repo, &graph),
@@ -55,25 +78,45 @@ impl Slice {
                 .map_err(Failure::History)?,
         };
         let mut pass = backlog.state.passes.pop().unwrap_or_default();
-        let (began, mut num_bytes) = (Instant::now(), 0);
+        let (began, mut num_bytes) = (began.get_or_init(Instant::now), 0);
         while began.elapsed() < SLICE_TIME
             && num_bytes < SLICE_BYTES
-            && let Some(commit) = commits.pop()
+            && let Some(commit) = commits.last()
         {
-            (pass.last_time, pass.last_commit) = (commit.time, commit.id.to_string());
-            self.records.committed_at_ms = commit.time.saturating_mul(1000);
             let mut documents = Vec::new();
             if !commit.after.is_empty() {
-                let header = reader.header(commit.id, commit.after).map_err(Failure::History)?;
-                let changes = reader
-                    .changes(commit.id, &header.branches, Comparison::LikeGit)
-                    .map_err(Failure::History)?;
+                let header = reader.header(commit.id, commit.after.clone());
+                if must_end() {
+                    break;
+                }
+                let changes = if let Some(slow) =
+                    backlog.slow.as_mut().filter(|slow| slow.id == commit.id)
+                {
+                    let Some(changes) = slow.wait(must_end) else { break };
+                    backlog.slow = None;
+                    changes
+                } else {
+                    let changes = reader.changes(commit.id, &commit.after, Comparison::LikeGit);
+                    // An interrupted comparison can lack files.
+                    if must_end() {
+                        if self.scope == Scope::Backlog {
+                            backlog.slow = Some(SlowCommit::start(&self, heads.clone(), commit));
+                        }
+                        break;
+                    }
+                    changes
+                };
+                let (header, changes) =
+                    (header.map_err(Failure::History)?, changes.map_err(Failure::History)?);
                 backlog.state.num_incomplete +=
                     u64::from(changes.is_incomplete && commit.before.is_empty());
                 documents.push(header.encode_to_vec());
                 documents.extend(changes.parts.into_iter().map(|part| part.encode_to_vec()));
             }
+            (pass.last_time, pass.last_commit) = (commit.time, commit.id.to_string());
+            self.records.committed_at_ms = commit.time.saturating_mul(1000);
             num_bytes += self.send(commit.id, documents)?;
+            commits.pop();
         }
         if !commits.is_empty() {
             backlog.state.passes.push(pass);
@@ -148,6 +191,7 @@ impl Backlog {
         commits.retain(|it| it.time >= since && last.is_none_or(|last| (it.time, it.id) < last));
         if !self.commits.is_empty() {
             let ids: HashSet<_> = commits.iter().map(|commit| commit.id).collect();
+            self.slow.take_if(|slow| ids.contains(&slow.id));
             self.commits
                 .iter_mut()
                 .flatten()

@@ -67,7 +67,7 @@ impl<'a> Turn<'a> {
         }
         let state = checkpoint.history.clone().unwrap_or_default();
         if backlog.state != state {
-            backlog = Backlog { commits: vec![None; state.passes.len()], state };
+            backlog = Backlog { commits: vec![None; state.passes.len()], state, slow: None };
         }
         let takeover = Takeover::of(deps.records.holder(), Some(checkpoint), now_ms());
         let records = RecordMaker {
@@ -105,7 +105,7 @@ impl<'a> Turn<'a> {
         if stamp != state.stamp || !has_old_heads || state.passes.len() >= MAX_PASSES {
             self.start_over(stamp).await?;
         }
-        let (Backlog { state, commits }, heads) =
+        let (Backlog { state, commits, .. }, heads) =
             (&mut self.backlog, checkpoint::heads(&self.stored.value));
         let has_moved = self.registration.history_depth > 0 && heads != state.heads;
         if has_moved {
@@ -147,7 +147,7 @@ impl<'a> Turn<'a> {
         let earlier_since = old.since.or(old.earlier_since).filter(|_| old.depth == depth);
         self.backlog = Backlog {
             state: HistoryCheckpoint { stamp, depth, earlier_since, ..Default::default() },
-            commits: Vec::new(),
+            ..Backlog::default()
         };
         Ok(self.save(Some(&appender)).await?)
     }
@@ -164,6 +164,9 @@ impl<'a> Turn<'a> {
             as_of: self.stored.value.num_additions,
             blobs: blobs.clone(),
             memory: share.memory.clone(),
+            scope,
+            is_awaited: self.control.is_awaited.clone(),
+            permits: self.control.capacity.slow_commits.clone(),
             out,
         };
         let mut backlog = std::mem::take(&mut self.backlog);
