@@ -7,6 +7,8 @@
 //! The branches alone are not enough, because a rewrite or the push of a stale clone brings old
 //! versions back in unknown commits, and older releases did not record them. Dates alone are not
 //! enough, because a clock can be ahead.
+//!
+//! A version that is withheld only because of its dates may be clean, so it is reported as a gap.
 
 use super::Withheld;
 use ax_history::{Graph, HistoryError};
@@ -15,7 +17,7 @@ use ax_proto::cluster::PurgedContent;
 use gix::{ObjectId, bstr::ByteSlice};
 use std::{
     cell::RefCell,
-    collections::{HashMap, HashSet, VecDeque, hash_map::Entry},
+    collections::{BinaryHeap, HashMap, HashSet, hash_map::Entry},
 };
 
 /// The search for commits with wrong dates ends after this many commits with plausible ones.
@@ -29,7 +31,14 @@ pub(super) struct PurgedPaths<'a> {
     graph: &'a Graph<'a>,
     purged: Option<&'a PurgedContent>,
     /// The newest commits that were indexed when a purge began, by the time of the purge.
-    indexed: RefCell<HashMap<i64, HashSet<ObjectId>>>,
+    indexed: RefCell<HashMap<i64, Indexed>>,
+}
+
+/// The commits that were on indexed branches when a purge began.
+struct Indexed {
+    newest: HashSet<ObjectId>,
+    /// All commits up to this time are included too.
+    until_ms: i64,
 }
 
 impl<'a> PurgedPaths<'a> {
@@ -46,7 +55,7 @@ impl<'a> PurgedPaths<'a> {
     ) -> Result<Option<Withheld>> {
         let Some(at_ms) = self.purged_at_ms(path) else { return Ok(None) };
         let (mut next, mut seen) = (commits.to_vec(), HashSet::new());
-        let mut is_found = false;
+        let (mut is_found, mut is_doubtful) = (false, false);
         while let Some(commit) = next.pop() {
             if !seen.insert(commit) || self.graph.blob_at(commit, path)? != Some(blob) {
                 continue;
@@ -57,19 +66,24 @@ impl<'a> PurgedPaths<'a> {
             // A rebased commit has an old author date, which matters only for its own versions.
             let parents = self.graph.parents(commit)?;
             let has_blob = |id: &ObjectId| self.graph.blob_at(*id, path) == Ok(Some(blob));
-            if !parents.iter().any(has_blob) && !self.is_dated_later(commit, at_ms)? {
-                return Ok(Some(Withheld::MaybePurged));
-            }
+            is_doubtful |= self.committed_ms(commit)? <= at_ms
+                || !parents.iter().any(has_blob) && !self.is_dated_later(commit, at_ms)?;
             is_found = true;
             next.extend(parents);
         }
-        Ok((!is_found).then_some(Withheld::Purged))
+        Ok(if is_found {
+            is_doubtful.then_some(Withheld::MaybePurged)
+        } else {
+            Some(Withheld::Purged)
+        })
     }
 
     /// Checks whether a commit is later than the purge of `path`, or else than the last purge.
     pub fn is_later_commit(&self, commit: ObjectId, path: &[u8]) -> Result<bool> {
         let at_ms = self.purged_at_ms(path).or(self.purged.map(|purged| purged.at_ms)).unwrap_or(0);
-        Ok(!self.existed(commit, at_ms)? && self.is_dated_later(commit, at_ms)?)
+        Ok(self.committed_ms(commit)? > at_ms
+            && !self.existed(commit, at_ms)?
+            && self.is_dated_later(commit, at_ms)?)
     }
 
     fn purged_at_ms(&self, path: &[u8]) -> Option<i64> {
@@ -85,33 +99,38 @@ impl<'a> PurgedPaths<'a> {
 
     /// Checks whether a commit is known to have existed when the purge at `at_ms` began.
     fn existed(&self, commit: ObjectId, at_ms: i64) -> Result<bool> {
-        if self.graph.time(commit)?.saturating_mul(1000) <= at_ms {
-            return Ok(true);
-        }
-        Ok(match self.indexed.borrow_mut().entry(at_ms) {
-            Entry::Occupied(known) => known.get().contains(&commit),
-            Entry::Vacant(place) => place.insert(self.indexed_at(at_ms)?).contains(&commit),
-        })
+        let mut known = self.indexed.borrow_mut();
+        let indexed = match known.entry(at_ms) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => entry.insert(self.indexed_at(at_ms)?),
+        };
+        Ok(indexed.newest.contains(&commit) || self.committed_ms(commit)? <= indexed.until_ms)
     }
 
-    fn indexed_at(&self, at_ms: i64) -> Result<HashSet<ObjectId>> {
+    fn committed_ms(&self, commit: ObjectId) -> Result<i64> {
+        Ok(self.graph.time(commit)?.saturating_mul(1000))
+    }
+
+    fn indexed_at(&self, at_ms: i64) -> Result<Indexed> {
         let starts = self.purged.iter().flat_map(|purged| &purged.starts);
+        let is_recorded = starts.clone().any(|start| start.at_ms == at_ms);
         let heads = starts.filter(|start| start.at_ms <= at_ms).flat_map(|start| &start.heads);
-        let mut next = VecDeque::from_iter(crate::purged_blobs::parse_ids(heads));
-        let (mut found, mut num_plausible) = (HashSet::new(), 0);
-        while let Some(commit) = next.pop_front() {
-            if !found.insert(commit) {
-                continue;
+        let mut next = Vec::from_iter(crate::purged_blobs::parse_ids(heads));
+        let (mut newest, mut queue, mut num_plausible) = (HashSet::new(), BinaryHeap::new(), 0);
+        let until_ms = loop {
+            for commit in next.into_iter().filter(|commit| newest.insert(*commit)) {
+                match self.committed_ms(commit) {
+                    Err(HistoryError::Missing(_)) => {} // the history was rewritten
+                    time => queue.push((time?, commit)),
+                }
             }
-            let is_plausible = match self.graph.time(commit) {
-                Err(HistoryError::Missing(_)) => continue, // the history was rewritten
-                time => time?.saturating_mul(1000) <= at_ms,
-            };
-            num_plausible += usize::from(is_plausible);
-            if !is_plausible || num_plausible < MAX_PLAUSIBLE_COMMITS {
-                next.extend(self.graph.parents(commit)?);
+            let Some((time_ms, commit)) = queue.pop() else { break i64::MIN };
+            num_plausible += usize::from(time_ms <= at_ms);
+            if num_plausible == MAX_PLAUSIBLE_COMMITS {
+                break time_ms;
             }
-        }
-        Ok(found)
+            next = self.graph.parents(commit)?;
+        };
+        Ok(Indexed { newest, until_ms: if is_recorded { until_ms } else { at_ms } })
     }
 }

@@ -92,6 +92,20 @@ async fn commit_that_was_indexed_before_a_purge_is_withheld_despite_its_date() {
 }
 
 #[tokio::test]
+async fn version_with_an_old_date_that_is_pushed_after_a_purge_is_reported() {
+    let repo = Repo::new();
+    let mut fixture = purged(repo.write("key", "secret\n").commit_at([BEFORE; 2]));
+    let start = PurgeStart { at_ms: PURGED_AT * 1000, heads: vec![id(&repo, "HEAD")] };
+    fixture.registration.purged.as_mut().unwrap().starts.push(start);
+    let reason =
+        |repo| read(&fixture, HistoryPart::Text, at_head(repo, "key")).unwrap_err().message;
+    assert!(reason(repo.commit_at([BEFORE; 2])).ends_with("was purged"), "inherited");
+    assert!(
+        reason(repo.write("key", "late\n").commit_at([BEFORE; 2])).contains("may have been purged")
+    );
+}
+
+#[tokio::test]
 async fn commit_uses_the_ignore_files_of_its_branches() {
     let repo = Repo::new();
     repo.commit("one").commit("two").git(&["checkout", "-qb", "topic"]);
