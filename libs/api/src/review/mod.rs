@@ -64,6 +64,8 @@ pub struct InterfaceChange {
     pub new_signature: String,
     /// The first uses on the default branches of other repositories.
     pub callers: Vec<CodeLine>,
+    /// The first unresolved uses of the name in files that do not mention its class, package or repository. They do not fail a check.
+    pub name_matches: Vec<CodeLine>,
 }
 
 /// A line that refers to changed code.

@@ -99,6 +99,12 @@ fn interface(it: &InterfaceChange, quote: Quote) -> String {
         (it.callers.len() > MAX_CALLERS)
             .then(|| format!("at least {} more", it.callers.len() - MAX_CALLERS)),
     );
+    if !it.name_matches.is_empty() {
+        let places: Vec<_> =
+            it.name_matches.iter().take(MAX_CALLERS).map(|line| quote(&line.place())).collect();
+        let more = if it.name_matches.len() > MAX_CALLERS { " and more" } else { "" };
+        lines.push(format!("name matches that may be unrelated: {}{more}", places.join(", ")));
+    }
     lines.join("\n  - ")
 }
 

@@ -2,7 +2,7 @@
 //!
 //! While the definition is still on the default branch, navigation resolves its references. Uses
 //! that are not resolved count only in files that also name the definition's class, module or
-//! repository, because `close` alone would match everywhere.
+//! repository, because `close` alone would match everywhere. The others are listed as name matches.
 
 use super::{
     Review, code_line,
@@ -25,11 +25,12 @@ const MAX_REPOSITORIES: usize = 20;
 const FILES_PER_REPOSITORY: u32 = 100;
 
 impl Review<'_> {
-    pub(super) async fn callers(&self, old: &Declared) -> Result<Vec<CodeLine>, CodedError> {
-        let (name, mut callers) = (old.called_name(), Vec::new());
+    /// Returns the callers, and the other name matches.
+    pub(super) async fn callers(&self, old: &Declared) -> Result<[Vec<CodeLine>; 2], CodedError> {
+        let (name, mut callers, mut name_matches) = (old.called_name(), Vec::new(), Vec::new());
         let (all, has_more) = self.other_files(whole_word([name], "")?, None).await?;
         if all.is_empty() {
-            return Ok(callers);
+            return Ok(Default::default());
         }
         let (related, _) =
             self.other_files(whole_word([name], "")?, self.origin_words(old)?).await?;
@@ -70,10 +71,10 @@ impl Review<'_> {
                     && it.file.occurrences.iter().any(|it| it.is_definition);
                 let is_related = !has_namesake
                     && related.iter().any(|file| file.repo == *repo && file.path == it.file.path);
-                for (line, certainty) in
-                    it.lines().filter(|(_, certainty)| is_related || *certainty > Certainty::Name)
-                {
-                    callers.push(CodeLine {
+                for (line, certainty) in it.lines() {
+                    let is_caller = is_related || certainty > Certainty::Name;
+                    let list = if is_caller { &mut callers } else { &mut name_matches };
+                    list.push(CodeLine {
                         certainty,
                         ..code_line(repo, &it.file.path, line[0].line, &line[0].text)
                     });
@@ -96,7 +97,8 @@ impl Review<'_> {
         }
         callers.sort_by_key(|it| std::cmp::Reverse(it.certainty));
         callers.truncate(MAX_CALLERS);
-        Ok(callers)
+        name_matches.truncate(MAX_CALLERS);
+        Ok([callers, name_matches])
     }
 
     async fn other_files(
@@ -111,8 +113,8 @@ impl Review<'_> {
 
     /// Returns the words of which a caller probably has one. C has no such names.
     fn origin_words(&self, old: &Declared) -> Result<Option<Expr>, CodedError> {
-        const GENERIC: [&str; 8] =
-            ["src", "lib", "pkg", "mod", "index", "main", "internal", "__init__"];
+        const GENERIC: [&str; 10] =
+            ["src", "lib", "pkg", "mod", "index", "main", "internal", "__init__", "test", "tests"];
         if old.container.is_none() && matches!(old.language, "C" | "C++") {
             return Ok(None);
         }

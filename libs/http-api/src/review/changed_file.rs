@@ -53,13 +53,10 @@ impl ChangedFile {
     /// Checks whether either version can have definitions that other repositories use.
     pub fn is_source(&self) -> bool {
         [&self.diff.old_path, &self.diff.new_path].into_iter().any(|path| {
-            // A module called `testing`, `test.py` or `spec` is often part of a library.
-            let mut plain = path.replace("testing", "_").replace("/test.py", "/_.py");
-            if !path.ends_with("_spec.rb") && !path.contains(".spec.") {
-                plain = plain.replace("spec", "_");
-            }
+            // Helpers in a test directory can be shared, so only the file's name counts.
+            let name = path.rsplit('/').next().unwrap_or(path);
             ax_syntax::detect(path, b"").is_some_and(|language| language.has_definitions())
-                && !ax_engine::is_test_path(&plain)
+                && !is_test(&format!("/{name}"))
         })
     }
 
@@ -89,6 +86,15 @@ impl ChangedFile {
             })
         })
     }
+}
+
+/// Checks whether a path is a test. A module called `testing`, `test.py` or `spec` is often part of a library.
+pub(super) fn is_test(path: &str) -> bool {
+    let mut plain = path.replace("testing", "_").replace("/test.py", "/_.py");
+    if !path.ends_with("_spec.rb") && !path.contains(".spec.") {
+        plain = plain.replace("spec", "_");
+    }
+    ax_engine::is_test_path(&plain)
 }
 
 fn apply(diff: &FileDiff, old: &str) -> String {

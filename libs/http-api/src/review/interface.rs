@@ -113,7 +113,7 @@ fn describe(change: &str, old: &Declared, new: Option<&Declared>) -> InterfaceCh
         old_path: old.path.clone(),
         old_signature: masked(&old.signature),
         new_signature: new.map(|it| masked(&it.signature)).unwrap_or_default(),
-        callers: Vec::new(),
+        ..Default::default()
     }
 }
 

@@ -90,7 +90,8 @@ async fn report(
         call.root.record([Missing { kind: ax_api::coverage::GapKind::NotIndexed.into(), ..gap }]);
     }
     for (old, mut change) in changes {
-        change.callers = review.step("callers", Box::pin(review.callers(old))).await;
+        [change.callers, change.name_matches] =
+            review.step("callers", Box::pin(review.callers(old))).await;
         if interface::is_worth_listing(old, &change, &body.interface_changes) {
             body.interface_changes.push(change);
         }

@@ -68,6 +68,7 @@ async fn summarise(
         })
     };
     shared.interface_changes.retain_mut(|change| {
+        change.name_matches.clear();
         change.callers.retain(|caller| call.root.models().allows(&caller.repo));
         !change.callers.is_empty() && !is_excluded(&change.path) && !is_excluded(&change.old_path)
     });

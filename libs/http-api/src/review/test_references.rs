@@ -76,6 +76,7 @@ fn edited_functions(file: &ChangedFile) -> Vec<&Declared> {
     };
     file.new
         .iter()
+        .filter(|definition| !super::changed_file::is_test(&definition.path))
         .filter(|it| it.is_function() && !word(it).is_empty())
         .filter(is_edited)
         .collect()

@@ -26,6 +26,7 @@ async fn review_reports_callers_tests_secrets_monitors_and_reviewers() {
         "shop",
         &[
             ("cart.py", "from pay.api import charge, refund, total\n\ncharge(1)\n"),
+            ("loose.py", "def run(api):\n    api.charge(1)\n"),
             ("own.py", "def refund():\n    pass\n\nrefund()\n"),
         ],
     )
@@ -71,6 +72,7 @@ async fn review_reports_callers_tests_secrets_monitors_and_reviewers() {
         ("/interface_changes", "change", "removed changed"),
         ("/interface_changes/0/callers", "path", "cart.py"),
         ("/interface_changes/1/callers", "line", "1 3"),
+        ("/interface_changes/1/name_matches", "path", "loose.py"),
         ("/changed_code", "name", "charge total"),
         ("/changed_code/0/tests", "path", "tests/test_api.py"),
         ("/changed_code/1/tests", "path", ""),
@@ -82,7 +84,10 @@ async fn review_reports_callers_tests_secrets_monitors_and_reviewers() {
     assert!(column(&report["reviewers"], "name").starts_with("@acme/billing @all "));
     let sent = json!(model.requests()).to_string();
     assert!(
-        sent.contains("currency") && !sent.contains("cart.py") && !sent.contains(&token),
+        sent.contains("currency")
+            && !sent.contains("cart.py")
+            && !sent.contains("loose.py")
+            && !sent.contains(&token),
         "{sent}"
     );
 
@@ -104,21 +109,26 @@ async fn review_follows_re_exports_and_omits_unused_private_names() {
         ("pay/__init__.py", "from .api import charge, kept\n"),
         ("pay/api.py", &define("charge kept moved _used _unused")),
         ("pay/test.py", &define("fake_card test_card")),
+        ("pay/tests/cards.py", &define("expired")),
     ];
     let pay = repository(folder.path(), "pay", &files).await;
-    let imports = "from pay import charge\nfrom pay.api import kept, moved, _used\nfrom pay.test import fake_card\n";
+    let imports = "from pay import charge\nfrom pay.api import kept, moved, _used\nfrom pay.test import fake_card\nfrom pay.tests.cards import expired\n";
     let shop = repository(folder.path(), "shop", &[("cart.py", imports)]).await;
     pay.git(&["checkout", "-qb", "topic"]).await.unwrap();
     pay.write("pay/__init__.py", "from .core import kept\n").unwrap();
     pay.write("pay/api.py", format!("from .core import kept\n{}", define("charge"))).unwrap();
     pay.write("pay/core.py", define("kept moved")).unwrap();
     pay.write("pay/test.py", "import os\n").unwrap();
+    pay.write("pay/tests/cards.py", "import sys\n").unwrap();
     pay.commit("Reorganise").await.unwrap();
     pay.checkout("main").await.unwrap();
     let server = serve(folder.path(), &[&pay, &shop], &[]).await;
     let text = ax(&server, &["review", "main..topic", "--repo", "pay", "--json"]).await.1;
     let changes = &serde_json::from_str::<Value>(&text).expect(&text)["interface_changes"];
-    assert_eq!(column(changes, "name"), "charge moved _used fake_card", "{text}");
-    assert_eq!(column(changes, "old_path"), "pay/__init__.py pay/api.py pay/api.py pay/test.py");
+    assert_eq!(column(changes, "name"), "charge moved _used fake_card expired", "{text}");
+    assert_eq!(
+        column(changes, "old_path"),
+        "pay/__init__.py pay/api.py pay/api.py pay/test.py pay/tests/cards.py"
+    );
     assert_eq!(column(&changes[0]["callers"], "line"), "1", "{text}");
 }
