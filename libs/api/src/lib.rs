@@ -11,13 +11,13 @@
 //! 1. Add its types to a module of this crate, and the endpoint to `endpoints.rs`.
 //! 2. Write the handler in `libs/http-api/src`, and attach it to the endpoint in `operations.rs`
 //!    there, with its scope and query parameters. Describe new parameters in `openapi.rs`. New
-//!    state for a handler goes into `HttpState`, which `services/query/src/serving.rs` builds.
+//!    state for a handler goes into `HttpState`, which `services/query-node/src/serving.rs` builds.
 //! 3. Write the command in `libs/cli/src`. A subcommand goes into its parent's module. Add a new
 //!    top-level command to `services/ax/src/cli.rs`, and dispatch it in `main.rs`.
 //! 4. Run `make reference`, and explain any behaviour that the types do not show in
 //!    `docs/reference/api.md`. `tests/e2e/tests/all/clients/openapi.rs` calls every
 //!    `GET` by itself, but needs a request for any other method. If the route returns repository
-//!    data, add it to `services/query/tests/all/permissions/world.rs`. Such a response needs a
+//!    data, add it to `services/query-node/tests/all/permissions/world.rs`. Such a response needs a
 //!    `coverage` from `Root::coverage`, and every route needs a row in
 //!    `tests/e2e/tests/all/coverage/rows.rs`.
 

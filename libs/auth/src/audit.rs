@@ -6,7 +6,7 @@
 
 use crate::{Caller, config_error::bad};
 use ax_model::CodedError;
-use ax_query_node_search::query_log::{FileRules, LogFile};
+use ax_search::query_log::{FileRules, LogFile};
 use ax_telemetry::blocking;
 use parking_lot::Mutex;
 use serde::Serialize;

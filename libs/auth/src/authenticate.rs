@@ -7,7 +7,7 @@ use ax_access::{KEY_PREFIX, Key, Rights, Scope};
 use ax_cluster::access::AccessRecords;
 use ax_model::{Code, CodedError, now_ms};
 use ax_proto::access::{KeyUse, Person};
-use ax_query_node_search::root::Visibility;
+use ax_search::root::Visibility;
 use http::{HeaderMap, header, uri::Authority};
 use std::{net::IpAddr, sync::Arc, time::Duration};
 

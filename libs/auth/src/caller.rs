@@ -3,7 +3,7 @@
 use ax_access::{Rights, Scope};
 use ax_model::{Code, CodedError};
 use ax_proto::access::Person;
-use ax_query_node_search::root::Visibility;
+use ax_search::root::Visibility;
 
 /// A caller whose credentials have been checked.
 #[derive(Clone)]

@@ -42,14 +42,14 @@ pub use proxy::ProxySection;
 pub use settings::{AccessSection, AccessSettings, CodeHostSection, OidcSection};
 
 pub use audit::{AuditEntry, AuditLog, Audited};
-pub(crate) use ax_query_node_search::encryption::Encryptor;
+pub(crate) use ax_search::encryption::Encryptor;
 pub use caller::{Caller, Credential};
 pub use oauth::Flow;
 pub use rate::Rates;
 
 use ax_cluster::{Cluster, Record, Stored, access::AccessWatch};
 use ax_model::{Code, CodedError};
-use ax_query_node_search::cluster_view::ClusterView;
+use ax_search::cluster_view::ClusterView;
 use reqwest::{Certificate, Url};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

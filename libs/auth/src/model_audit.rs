@@ -1,7 +1,7 @@
 //! Records in the audit log which caller's request sent code to a model.
 
 use crate::{AuditEntry, AuditLog, Caller, Gate};
-use ax_query_node_search::root::{EmbeddingAudit, EmbeddingRequest, Visibility};
+use ax_search::root::{EmbeddingAudit, EmbeddingRequest, Visibility};
 use futures::future::BoxFuture;
 use serde_json::json;
 use std::sync::Arc;

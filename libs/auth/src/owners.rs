@@ -4,7 +4,7 @@ use crate::{Caller, Credential, Gate, authenticate::caller};
 use ax_access::{Rights, Scope};
 use ax_model::{CodedError, now_ms};
 use ax_proto::monitors::Owner;
-use ax_query_node_search::root::Visibility;
+use ax_search::root::Visibility;
 
 const ADMIN: &str = "admin";
 

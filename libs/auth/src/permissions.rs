@@ -9,7 +9,7 @@ use ax_proto::{
     access::{Grant, Person},
     connections::ConnectionState,
 };
-use ax_query_node_search::{
+use ax_search::{
     cluster_view::ClusterView,
     readable_cache::{self, ReadableCache},
     root::Visibility,

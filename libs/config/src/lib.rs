@@ -17,9 +17,7 @@ mod value_checks;
 pub use coordination::CoordinationConfig;
 pub use raw::{load, load_with_defaults, variables};
 
-use ax_query_node_auth::{
-    AccessSection, AccessSettings, CodeHostSection, OidcSection, ProxySection,
-};
+use ax_auth::{AccessSection, AccessSettings, CodeHostSection, OidcSection, ProxySection};
 use ax_telemetry::TelemetryConfig;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, path::PathBuf};

@@ -1,7 +1,7 @@
 //! Describes commits as git does: in their declared encoding, and with `.mailmap` applied.
 
 use crate::Graph;
-use ax_ingest_git::charset::Charset;
+use ax_git::charset::Charset;
 use ax_proto::search::Commit;
 use gix::{ObjectId, actor::SignatureRef, bstr::ByteSlice, date::time::format, mailmap};
 

@@ -1,7 +1,7 @@
 //! Reads commits, trees and blobs for one request.
 
 use crate::line_diff::{self, LineDiff};
-use ax_ingest_git::content;
+use ax_git::content;
 use ax_model::{Code, CodedError};
 use gix::{ObjectId, Repository, bstr::BString, objs::TreeRefIter, objs::tree::EntryMode};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -194,7 +194,7 @@ impl<'a> Graph<'a> {
 
     /// Returns the ID and text of a settings file on the default branch, such as `.mailmap`.
     pub(crate) fn settings(&self, name: &str) -> Option<(ObjectId, String)> {
-        let head = ax_ingest_git::source::head_commit(self.repo)?;
+        let head = ax_git::source::head_commit(self.repo)?;
         let (_, id) = self.file(self.node(head).ok()?.tree, name.as_bytes()).ok()??;
         let text = content::classify(self.blob(id).ok()?, None).ok()?.bytes;
         Some((id, String::from_utf8_lossy(&text).into_owned()))

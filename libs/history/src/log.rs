@@ -8,7 +8,7 @@ use crate::{
     graph::{Found, Node, Result},
     renames,
 };
-use ax_ingest_git::tree_diff::key_path;
+use ax_git::tree_diff::key_path;
 use ax_proto::search::Commit;
 use gix::{ObjectId, bstr::BString};
 use rustc_hash::FxHashSet;

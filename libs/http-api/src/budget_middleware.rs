@@ -2,7 +2,7 @@
 //! read it.
 
 use crate::error::HttpError;
-use ax_query_node_search::response_budget::{Reader, Reservation, ResponseBudget};
+use ax_search::response_budget::{Reader, Reservation, ResponseBudget};
 use axum::{
     body::{Body, Bytes, HttpBody},
     response::{IntoResponse, Response},

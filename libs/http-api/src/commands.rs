@@ -11,7 +11,7 @@ use ax_plugins::{
     sandbox::Cause,
 };
 use ax_proto::search::{FileMatch, SearchOptions};
-use ax_query_node_search::root::Root;
+use ax_search::root::Root;
 use ax_telemetry::in_background;
 use axum::{Json, extract::Request};
 use std::time::Instant;

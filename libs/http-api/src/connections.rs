@@ -5,9 +5,9 @@ use crate::{
     path_params::path_param, request_body::parse_json_body,
 };
 use ax_api::connections::{ConnectionBody, ConnectionsBody, NewConnection};
+use ax_auth::Audited;
 use ax_model::{Code, CodedError};
 use ax_proto::connections::{Connection, ConnectionRequest, ConnectionSettings, ConnectionTask};
-use ax_query_node_auth::Audited;
 use axum::{Extension, Json, extract::Request};
 use http::StatusCode;
 use serde_json::json;

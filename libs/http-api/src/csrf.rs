@@ -8,8 +8,8 @@
 
 use crate::{CallerContext, error::HttpError, operations::JSON as JSON_MEDIA_TYPE};
 use ax_api::{endpoints::UPLOAD_SCIP, scip::UPLOAD_MEDIA_TYPE};
+use ax_auth::Credential;
 use ax_model::{Code, CodedError};
-use ax_query_node_auth::Credential;
 use axum::{
     extract::Request,
     middleware::Next,

@@ -10,7 +10,7 @@ use ax_api::{
 };
 use ax_model::{Code, CodedError, RepoName};
 use ax_proto::search::{GapKind, Missing};
-use ax_query_node_search::root::FoundFile;
+use ax_search::root::FoundFile;
 use axum::{
     Extension,
     extract::RawQuery,

@@ -6,10 +6,10 @@ use crate::{
 };
 use ax_access::{Rule, Scope, check_name};
 use ax_api::access::{GrantBody, GrantsBody, NewGrant};
+use ax_auth::Audited;
 use ax_cluster::replication::next_number;
 use ax_model::{Code, CodedError};
 use ax_proto::access::{Grant, NamedGrant};
-use ax_query_node_auth::Audited;
 use axum::{Json, extract::Request};
 use serde_json::json;
 

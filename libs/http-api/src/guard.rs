@@ -3,8 +3,8 @@
 
 use crate::{HttpError, HttpState, RequestId};
 use ax_access::Scope;
+use ax_auth::{AdminToken, AuditEntry, Audited, Caller, Credential, Gate, bearer_token};
 use ax_model::{Code, CodedError};
-use ax_query_node_auth::{AdminToken, AuditEntry, Audited, Caller, Credential, Gate, bearer_token};
 use axum::{
     extract::{ConnectInfo, FromRequestParts, MatchedPath, Request, State},
     middleware::Next,

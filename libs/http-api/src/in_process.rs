@@ -6,8 +6,8 @@
 
 use crate::{CallerContext, HttpState, operations, require_scope};
 use ax_api::{Endpoint, Method, error::FaultBody};
+use ax_auth::Audited;
 use ax_model::{Code, CodedError};
-use ax_query_node_auth::Audited;
 use axum::{
     Router,
     body::{Body, Bytes, to_bytes},

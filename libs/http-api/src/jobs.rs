@@ -5,9 +5,9 @@ use crate::{
     reply::Reply, request_body::parse_json_body,
 };
 use ax_access::Scope;
+use ax_auth::Audited;
 use ax_cluster::jobs::{Job, job::Task};
 use ax_model::{Code, CodedError};
-use ax_query_node_auth::Audited;
 use axum::{Json, extract::Request};
 use http::StatusCode;
 use serde_json::json;

@@ -5,7 +5,7 @@ use crate::{
     request_body::parse_json_body,
 };
 use ax_api::access::{CreatedKey, KeyBody, KeysBody};
-use ax_query_node_auth::Audited;
+use ax_auth::Audited;
 use axum::{Json, extract::Request};
 use serde_json::json;
 

@@ -2,7 +2,7 @@
 //! `docs/reference/api.md` is the user reference.
 //!
 //! This crate contains the listener, the handlers, and the middleware for authentication, auditing
-//! and tracing. The web UI (`ax-query-node-web`) and the MCP tools (`ax-query-node-mcp`) depend on
+//! and tracing. The web UI (`ax-web`) and the MCP tools (`ax-mcp`) depend on
 //! it, and the query node passes their routes to `router`. The request and response types are in
 //! `ax-api`.
 
@@ -78,9 +78,9 @@ pub use trace::RequestId;
 
 use crate::{admin::Admin, readiness::Readiness, status_report::Status, storage::StorageMeter};
 use ax_access::Scope;
-use ax_query_node_auth::{AdminToken, Gate};
-use ax_query_node_search::scip::ScipIndex;
-use ax_query_node_search::{
+use ax_auth::{AdminToken, Gate};
+use ax_search::scip::ScipIndex;
+use ax_search::{
     cluster_view::ClusterView, navigation::Navigator, response_budget::Reader, root::Root,
 };
 use ax_store::{Snapshots, Store};

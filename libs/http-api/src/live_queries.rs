@@ -2,8 +2,8 @@
 
 use crate::{CallerContext, error::HttpError};
 use ax_access::Scope;
+use ax_auth::Credential;
 use ax_model::{Code, CodedError, now_ms};
-use ax_query_node_auth::Credential;
 use axum::{
     extract::{ConnectInfo, Request},
     response::sse::{Event, KeepAlive, Sse},

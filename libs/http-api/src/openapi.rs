@@ -7,7 +7,7 @@ use crate::{
     repos,
 };
 use ax_api::error::FaultBody;
-use ax_query_node_search::root::RequestLimits;
+use ax_search::root::RequestLimits;
 use axum::{Json, extract::State};
 use schemars::{SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Value, json};

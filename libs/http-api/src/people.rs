@@ -3,9 +3,9 @@
 use crate::{CallerContext, HttpError, PathParams, grants, path_params::path_param, reply::Reply};
 use ax_access::{Rights, Rule, Scope};
 use ax_api::access::{CallerBody, PeopleBody, PersonBody};
+use ax_auth::{Audited, Credential};
 use ax_model::{Code, CodedError};
 use ax_proto::access::Person;
-use ax_query_node_auth::{Audited, Credential};
 use axum::Json;
 use serde_json::json;
 

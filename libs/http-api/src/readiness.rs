@@ -1,7 +1,7 @@
 //! Tracks whether this node is ready for requests.
 
 use ax_model::{Code, CodedError};
-use ax_query_node_search::{peers::Peers, shards::Shards};
+use ax_search::{peers::Peers, shards::Shards};
 use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering},

@@ -19,13 +19,13 @@ use ax_api::{
     },
     search::MissingBody,
 };
+use ax_auth::Audited;
 use ax_model::{Code, CodedError, PartialFacts, RepoName, RepositoryFacts, copy_facts};
 use ax_proto::{
     cluster::{IngestProgress, Registration},
     search::Repository,
 };
-use ax_query_node_auth::Audited;
-use ax_query_node_search::root::{RepositoryPage, Root, Visibility};
+use ax_search::root::{RepositoryPage, Root, Visibility};
 use axum::{
     Json,
     extract::{RawQuery, Request},
@@ -127,7 +127,7 @@ pub(super) async fn show(
     {
         known.state = "unregistered".to_owned();
     }
-    let mut known = known.ok_or_else(|| ax_query_node_search::root::unknown_repository(&repo))?;
+    let mut known = known.ok_or_else(|| ax_search::root::unknown_repository(&repo))?;
     hide_file_names(&mut known, &reader);
     Ok(Json(known))
 }

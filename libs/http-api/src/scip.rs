@@ -8,11 +8,11 @@ use ax_api::{
     params::Params,
     scip::{ScipUploadBody, ScipUploadsBody},
 };
+use ax_auth::Audited;
 use ax_cluster::{PurgedContent, Registration, purged_blobs};
 use ax_model::{Code, CodedError, RepoName};
 use ax_proto::scip::Upload;
-use ax_query_node_auth::Audited;
-use ax_query_node_search::root::{Root, unknown_repository};
+use ax_search::root::{Root, unknown_repository};
 use axum::{
     Extension, Json,
     body::{Body, Bytes},

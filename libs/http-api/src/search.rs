@@ -4,7 +4,7 @@ use crate::{CallerContext, chunked_body::ChunkedBody, error::HttpError, trace::R
 use ax_api::{error::FaultBody, params::Params, search::SummaryBody};
 use ax_model::CodedError;
 use ax_proto::search::{SearchEvent, SearchOptions, SearchRequest, search_event};
-use ax_query_node_search::{
+use ax_search::{
     json::{encode_file, encode_response, grouped_body},
     response_budget::Reader,
 };

@@ -6,7 +6,7 @@ use crate::{
     keep_alive::{ConnectionSlots, KeepAlive, RequestStart, RequestTimer},
     write_timeout::WriteTimeout,
 };
-use ax_query_node_search::response_budget::Reader;
+use ax_search::response_budget::Reader;
 use ax_tls::ServerCertificates;
 use axum::{Router, body::Body, extract::ConnectInfo};
 use http::{HeaderValue, header};

@@ -6,11 +6,11 @@ use crate::{
 };
 use ax_access::Globs;
 use ax_api::sets::{NewSet, SetBody, SetDetails, SetsBody};
+use ax_auth::Audited;
 use ax_cluster::replication::next_number;
 use ax_model::{Code, CodedError};
 use ax_proto::access::RepositorySet;
 use ax_query::{Matcher, is_set_name};
-use ax_query_node_auth::Audited;
 use axum::{Json, extract::Request};
 use serde_json::json;
 use std::time::Duration;

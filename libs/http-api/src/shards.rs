@@ -5,8 +5,8 @@ use crate::{
     error::HttpError, path_params::path_shard, reply::Reply,
 };
 use ax_api::cluster::{AskedRebuildBody, RebuildsBody};
+use ax_auth::Audited;
 use ax_model::{Code, CodedError};
-use ax_query_node_auth::Audited;
 use axum::Json;
 use http::StatusCode;
 use serde_json::json;

@@ -12,8 +12,8 @@ use ax_api::{
     params::Params,
     status::{ReplayedBody, StatusBody},
 };
+use ax_auth::Audited;
 use ax_model::Offset;
-use ax_query_node_auth::Audited;
 use axum::{Json, extract::RawQuery};
 use serde_json::json;
 

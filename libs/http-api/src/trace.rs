@@ -2,7 +2,7 @@
 
 use crate::error::HttpError;
 use ax_model::{Code, CodedError};
-use ax_query_node_search::{peers::REQUEST_ID, root::request_id};
+use ax_search::{peers::REQUEST_ID, root::request_id};
 use axum::{
     extract::{MatchedPath, Request},
     middleware::Next,

@@ -4,7 +4,7 @@
 use ax_api::coverage::Coverage;
 use ax_model::{Code, CodedError};
 
-use ax_query_node_search::root::Root;
+use ax_search::root::Root;
 use std::fmt::Write as _;
 
 /// Tokenizers average three to four bytes of code per token.

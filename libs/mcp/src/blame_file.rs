@@ -6,8 +6,8 @@ use crate::{
     scope::{Scope, from_root},
 };
 use ax_api::history::BlameRangeBody;
+use ax_http_api::{HttpState, history::RepoHistory};
 use ax_model::CodedError;
-use ax_query_node_http::{HttpState, history::RepoHistory};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

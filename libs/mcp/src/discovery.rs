@@ -1,6 +1,6 @@
 //! The routes that a client tries after `/mcp` has rejected it with status 401.
 
-use ax_query_node_http::HttpState;
+use ax_http_api::HttpState;
 use axum::{
     Json, Router,
     routing::{get, post},

@@ -6,10 +6,10 @@ use crate::{
 };
 use ax_api::navigate::Certainty;
 use ax_engine::{NameClass, Origin, Symbol};
+use ax_http_api::HttpState;
 use ax_model::{Code, CodedError};
 use ax_query::{Atom, CaseMode, Expr, Pattern, Query};
-use ax_query_node_http::HttpState;
-use ax_query_node_search::{
+use ax_search::{
     navigation::{ReferenceFile, ReferenceFilter, References},
     root::{NameSearch, NavigateOptions, Root, describe_stale},
 };

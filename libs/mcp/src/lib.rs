@@ -21,10 +21,10 @@ mod search_code;
 mod search_history;
 
 use ax_access::Scope;
+pub use ax_http_api::ask::ToolFuture;
+use ax_http_api::{CallerContext, HttpState, ask::Toolbox, require_scope};
 use ax_llm::ToolSpec;
 use ax_model::{Code, CodedError};
-pub use ax_query_node_http::ask::ToolFuture;
-use ax_query_node_http::{CallerContext, HttpState, ask::Toolbox, require_scope};
 use axum::{
     Router,
     routing::{MethodFilter, on_service},

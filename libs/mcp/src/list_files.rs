@@ -4,10 +4,10 @@ use crate::{
     answer::{Answer, Cursor, Entry, counted, limit_or},
     scope::{Scope, from_root},
 };
+use ax_http_api::HttpState;
 use ax_model::CodedError;
 use ax_proto::search::PathQuestion;
-use ax_query_node_http::HttpState;
-use ax_query_node_search::root::describe_stale;
+use ax_search::root::describe_stale;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -1,10 +1,10 @@
 //! The `list_repos` tool.
 
 use crate::answer::{Answer, Cursor, Entry, counted, limit_or};
+use ax_http_api::HttpState;
 use ax_model::CodedError;
 use ax_proto::search::Repository;
-use ax_query_node_http::HttpState;
-use ax_query_node_search::root::RepositoryPage;
+use ax_search::root::RepositoryPage;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -6,9 +6,9 @@ use crate::{
     scope::Scope,
 };
 use ax_api::navigate::OutlineSymbolBody;
+use ax_http_api::HttpState;
 use ax_model::CodedError;
-use ax_query_node_http::HttpState;
-use ax_query_node_search::root::NavigateOptions;
+use ax_search::root::NavigateOptions;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -5,11 +5,11 @@ use crate::{
     scope::{Scope, from_root},
 };
 use ax_api::patch;
-use ax_model::CodedError;
-use ax_query_node_http::{
+use ax_http_api::{
     HttpState,
     history::{DiffQuery, RepoHistory},
 };
+use ax_model::CodedError;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -4,10 +4,10 @@ use crate::{
     answer::{Answer, Cursor, Entry, counted, max_bytes},
     scope::{Scope, from_root},
 };
+use ax_http_api::{HttpState, history::RepoHistory, parse_repo_name};
 use ax_model::{Code, CodedError};
 use ax_proto::search::PathQuestion;
-use ax_query_node_http::{HttpState, history::RepoHistory, parse_repo_name};
-use ax_query_node_search::root::Root;
+use ax_search::root::Root;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -85,8 +85,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         rev => format!(" at {rev:.80}"),
     };
     let asked = if end < total { format!(", requested up to line {end}") } else { String::new() };
-    let stale =
-        ax_query_node_search::root::describe_stale(&state.root.repo_stale_sources(&scope.repo));
+    let stale = ax_search::root::describe_stale(&state.root.repo_stale_sources(&scope.repo));
     let answer = Answer {
         totals: format!("{}{on}{asked}", counted(total as u64, "line", true)),
         unit: "lines",

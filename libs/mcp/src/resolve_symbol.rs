@@ -5,10 +5,10 @@ use crate::{
     find_symbol::{LINE_BYTES, USES, definition_entry, references_answer},
     scope::Scope,
 };
+use ax_http_api::HttpState;
 use ax_model::{Code, CodedError};
 use ax_proto::search::PlaceQuestion;
-use ax_query_node_http::HttpState;
-use ax_query_node_search::{
+use ax_search::{
     navigation::{Definition, Definitions, Navigator, ReferenceFilter},
     root::{NavigateOptions, describe_stale},
 };

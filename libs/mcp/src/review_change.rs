@@ -1,8 +1,8 @@
 //! The `review_change` tool.
 
 use crate::answer::{Answer, Cursor, Entry, counted};
+use ax_http_api::{CallerContext, review::review};
 use ax_model::CodedError;
-use ax_query_node_http::{CallerContext, review::review};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

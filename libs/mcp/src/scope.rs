@@ -1,11 +1,11 @@
 //! Resolves the repository and branch that a tool searches, and explains empty results. Without an
 //! explanation, agents assume that the code does not exist.
 
+use ax_http_api::HttpState;
 use ax_model::{Code, CodedError, RepoName};
 use ax_proto::search::{PlaceQuestion, Repository, SearchOptions};
 use ax_query::{Atom, Expr, Matcher, Query};
-use ax_query_node_http::HttpState;
-use ax_query_node_search::root::Root;
+use ax_search::root::Root;
 
 /// Maximum number of names listed in a message.
 const NAMED: usize = 5;

@@ -4,11 +4,11 @@ use crate::{
     answer::{Answer, Cursor, Entry, counted, limit_or},
     scope::{Scope, why_nothing},
 };
+use ax_http_api::HttpState;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{FileMatch, Line, SearchOptions, SearchRequest, Summary};
 use ax_query::{Atom, CaseMode, Expr, Field, Pattern, Query};
-use ax_query_node_http::HttpState;
-use ax_query_node_search::{excerpt, query_parsing, root::Root};
+use ax_search::{excerpt, query_parsing, root::Root};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

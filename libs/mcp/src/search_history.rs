@@ -2,10 +2,10 @@
 
 use crate::answer::{Answer, Cursor, Entry, counted, limit_or};
 use ax_api::search::FileBody;
+use ax_http_api::HttpState;
 use ax_model::CodedError;
 use ax_proto::search::{SearchOptions, SearchRequest};
-use ax_query_node_http::HttpState;
-use ax_query_node_search::json::file_body;
+use ax_search::json::file_body;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

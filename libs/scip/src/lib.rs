@@ -3,7 +3,7 @@
 //! bounded memory. [`table`] finds files and symbols in those parts, and [`document`] finds the
 //! occurrences in one file.
 //!
-//! This crate does no I/O. `ax-store` stores the parts, and `ax-query-node-search` applies
+//! This crate does no I/O. `ax-store` stores the parts, and `ax-search` applies
 //! permissions and checks that a file is unchanged.
 
 mod convert;

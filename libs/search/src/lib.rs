@@ -6,9 +6,6 @@
 //! Every search runs through this crate, so development builds optimise it, unlike the rest of the
 //! query node. The search entry points return boxed futures, because an `async fn` would be
 //! compiled as part of its caller.
-//!
-//! The crate name starts with the query node's crate name, so that the log filter
-//! `ax_query_node=debug` covers both.
 
 pub mod cluster_view;
 pub mod encryption;

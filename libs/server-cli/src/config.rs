@@ -82,7 +82,7 @@ fn check_certificates(config: &Config) -> Result<(), CodedError> {
 fn check_ranking(file: &str) -> Result<(), CodedError> {
     match Path::new(file) {
         path if file.is_empty() || !path.exists() => Ok(()),
-        path => ax_query_node_search::ranking::check(path),
+        path => ax_search::ranking::check(path),
     }
 }
 

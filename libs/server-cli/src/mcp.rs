@@ -3,7 +3,7 @@
 
 use ax_cli::ServerArgs;
 use ax_client::{ApiError, Client};
-use ax_query_node_mcp::{Server, ToolFuture, Tools};
+use ax_mcp::{Server, ToolFuture, Tools};
 use ax_terminal::out;
 use rmcp::ServiceExt as _;
 use serde_json::{Value, json};

@@ -48,15 +48,46 @@ const MOVED_MODULES: &[(&str, &str)] = &[
     ("ax::serve", "ax_server::serve"),
 ];
 
+/// Like [`MOVED_MODULES`], but a directive for a parent of the old target also applies. Each row
+/// continues from the results of earlier ones.
+const RENAMED_TARGETS: &[(&str, &str)] = &[
+    ("ax_query_node_search", "ax_search"),
+    ("ax_query_node_auth", "ax_auth"),
+    ("ax_query_node_http", "ax_http_api"),
+    ("ax_query_node_web", "ax_web"),
+    ("ax_query_node_mcp", "ax_mcp"),
+    ("ax_ingest_git", "ax_git"),
+];
+
 /// Repeats each directive for a module that has moved, so that filters such as
 /// `ax_query_node::root=warn` keep working.
 fn with_moved_modules(directives: &str) -> String {
-    let aliases = directives.split(',').flat_map(|directive| {
-        MOVED_MODULES
-            .iter()
-            .filter_map(|(old, new)| Some(format!(",{new}{}", directive.trim().strip_prefix(old)?)))
-    });
-    std::iter::once(directives.to_owned()).chain(aliases).collect()
+    // The last directive for a target applies, so the most specific ones come last.
+    let mut sorted: Vec<_> = directives.split(',').map(str::trim).collect();
+    sorted.sort_by_key(|directive| split_target(directive).0.len());
+    let mut all: Vec<_> = sorted.into_iter().flat_map(aliases).collect();
+    all.push(directives.to_owned());
+    all.join(",")
+}
+
+fn aliases(directive: &str) -> Vec<String> {
+    let moved = MOVED_MODULES
+        .iter()
+        .filter_map(|(old, new)| Some(format!("{new}{}", directive.strip_prefix(old)?)));
+    let mut found: Vec<_> = moved.collect();
+    for (old, new) in RENAMED_TARGETS {
+        let renamed = found.iter().map(String::as_str).chain([directive]).filter_map(|earlier| {
+            let (target, rest) = split_target(earlier);
+            let is_parent = old.starts_with(target) && !new.starts_with(target);
+            Some(format!("{new}{}", if is_parent { rest } else { earlier.strip_prefix(old)? }))
+        });
+        found.extend(renamed.collect::<Vec<_>>());
+    }
+    found
+}
+
+fn split_target(directive: &str) -> (&str, &str) {
+    directive.split_at(directive.find(['=', '[']).unwrap_or(directive.len()))
 }
 
 /// Creates the layer that writes log lines.
@@ -93,10 +124,21 @@ mod tests {
         use tracing_subscriber::layer::SubscriberExt as _;
         let filter = filter("warn,ax_query_node::root=debug").unwrap();
         tracing::subscriber::with_default(tracing_subscriber::registry().with(filter), || {
-            assert!(tracing::enabled!(target: "ax_query_node_search::root", tracing::Level::DEBUG));
-            assert!(
-                !tracing::enabled!(target: "ax_query_node_search::leaf", tracing::Level::DEBUG)
-            );
+            assert!(tracing::enabled!(target: "ax_search::root", tracing::Level::DEBUG));
+            assert!(!tracing::enabled!(target: "ax_search::leaf", tracing::Level::DEBUG));
+        });
+    }
+
+    #[test]
+    fn directive_for_a_role_applies_to_its_renamed_crates_unless_another_is_more_specific() {
+        use tracing::{Level, enabled};
+        use tracing_subscriber::layer::SubscriberExt as _;
+        let filter = filter("warn,ax_query_node_web=info,ax_query_node=debug,ax_mcp=info").unwrap();
+        tracing::subscriber::with_default(tracing_subscriber::registry().with(filter), || {
+            assert!(enabled!(target: "ax_auth::gate", Level::DEBUG));
+            assert!(!enabled!(target: "ax_web", Level::DEBUG));
+            assert!(!enabled!(target: "ax_mcp", Level::DEBUG));
+            assert!(!enabled!(target: "ax_git", Level::INFO));
         });
     }
 

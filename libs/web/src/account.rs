@@ -11,9 +11,9 @@ use ax_api::{
     access::{AccountBody, CallerBody, CreatedKey, KeyBody, NewKey},
     params::Params,
 };
+use ax_auth::{Audited, Credential};
+use ax_http_api::{CallerContext, HttpState, me, read_request_body};
 use ax_model::{Code, CodedError};
-use ax_query_node_auth::{Audited, Credential};
-use ax_query_node_http::{CallerContext, HttpState, me, read_request_body};
 use axum::{
     Json, Router,
     extract::{Request, State},

@@ -12,9 +12,9 @@ use ax_api::{
     ask::{AskEvent, AskRequest},
     params::Params,
 };
+use ax_http_api::{CallerContext, RequestId, ask, read_request_body, refuse_other_sites};
 use ax_model::CodedError;
 use ax_query::Mode;
-use ax_query_node_http::{CallerContext, RequestId, ask, read_request_body, refuse_other_sites};
 use axum::{Extension, extract::Request, response::Response};
 use futures::StreamExt;
 use maud::{Markup, html};

@@ -1,6 +1,6 @@
 //! The style sheet, scripts and icon. They are embedded in the binary, so no other host is needed.
 
-use ax_query_node_http::HttpState;
+use ax_http_api::HttpState;
 use axum::{Router, routing::get};
 use http::header;
 use std::sync::LazyLock;

@@ -7,7 +7,7 @@
 //! Rejected: relative URLs with `<base>`, which would also change links to `#L1`, and would have to
 //! be allowed in the Content Security Policy.
 
-use ax_query_node_http::HttpState;
+use ax_http_api::HttpState;
 use axum::{
     Router,
     body::{Body, to_bytes},

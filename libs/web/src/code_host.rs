@@ -4,8 +4,8 @@
 //! from the clone URL, and GitHub is the default.
 
 use crate::html::encoded;
+use ax_http_api::HttpState;
 use ax_proto::{connections::ConnectionSettings, search::Repository};
-use ax_query_node_http::HttpState;
 use std::time::Duration;
 
 /// Time limit for reading a connection, so that pages load while the coordination store is down.

@@ -5,7 +5,7 @@ use crate::{
     results::result_url,
 };
 use ax_proto::search::FileMatch;
-use ax_query_node_search::grouping::FileGroup;
+use ax_search::grouping::FileGroup;
 use maud::{Markup, html};
 
 /// Maximum number of links in each list.

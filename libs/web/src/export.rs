@@ -9,7 +9,7 @@ use ax_api::{
 };
 use ax_model::{Code, CodedError};
 use ax_proto::search::{SearchOptions, SearchRequest, SearchResponse};
-use ax_query_node_search::json::file_body;
+use ax_search::json::file_body;
 use ax_telemetry::blocking;
 use axum::response::{IntoResponse as _, Response};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};

@@ -11,7 +11,7 @@ use crate::{
 use ax_model::CodedError;
 use ax_proto::search::{FileMatch, SearchOptions, Summary};
 use ax_query::{Atom, Expr, LabelFilter, Matcher, OutputOptions, Query, Select};
-use ax_query_node_search::{query_parsing::ParsedText, root::Root};
+use ax_search::{query_parsing::ParsedText, root::Root};
 use axum::response::Response;
 use maud::{Markup, html};
 use std::collections::HashMap;

@@ -16,7 +16,7 @@ use ax_engine::{Stop, matching_lines};
 use ax_model::CodedError;
 use ax_proto::search::{Line, SearchOptions};
 use ax_query::Atom;
-use ax_query_node_search::{
+use ax_search::{
     leaf::convert,
     root::{FoundFile, describe_stale},
 };

@@ -7,9 +7,9 @@ use crate::{
     suggestions,
 };
 use ax_engine::Letters;
+use ax_http_api::parse_repo_name;
 use ax_model::CodedError;
 use ax_proto::search::{FoundPath, PathQuestion};
-use ax_query_node_http::parse_repo_name;
 
 use axum::response::Response;
 use maud::{Markup, html};

@@ -4,8 +4,8 @@
 //! Browsers may fetch these files without cookies, so they are below `/assets`, which needs no
 //! sign-in. The manifest's URLs are relative, so they also work under a sub-path.
 
+use ax_http_api::HttpState;
 use ax_model::escape_html;
-use ax_query_node_http::HttpState;
 use axum::{
     Router,
     extract::State,

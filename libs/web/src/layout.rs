@@ -5,8 +5,8 @@ use crate::{
     assets::VERSION,
     html::{Name, Text, address},
 };
+use ax_http_api::CallerContext;
 use ax_query::Mode;
-use ax_query_node_http::CallerContext;
 use axum::response::{IntoResponse, Response};
 use http::{HeaderName, StatusCode, header};
 use maud::{Markup, PreEscaped, html};

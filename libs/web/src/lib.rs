@@ -16,7 +16,7 @@
 //!    name it in `docs/guides/sub-path.md`.
 //! 5. Put styles in `assets/ax.css`, and list any new script in `assets.rs`. The Content Security
 //!    Policy blocks inline styles and scripts.
-//! 6. Add the URL to `services/query/tests/all/permissions/world.rs` and to `EVERY_PAGE` in
+//! 6. Add the URL to `services/query-node/tests/all/permissions/world.rs` and to `EVERY_PAGE` in
 //!    `tests/browser/page.test.js`. Also add it to `permissions/callers.rs`: to the search pages,
 //!    or with its scope if it needs a higher one. Describe the page in `docs/guides/web-ui.md`.
 
@@ -61,9 +61,9 @@ mod version;
 pub use problem::error_page;
 
 use ax_api::params::Params;
+use ax_http_api::{CallerContext, HttpState, RequestId};
 use ax_model::CodedError;
-use ax_query_node_http::{CallerContext, HttpState, RequestId};
-use ax_query_node_search::query_parsing::{self, ParsedText};
+use ax_search::query_parsing::{self, ParsedText};
 use axum::{
     Router,
     extract::{Request, State},

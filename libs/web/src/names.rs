@@ -9,10 +9,10 @@ use crate::{
 };
 use ax_api::{navigate::Certainty, params::Params};
 use ax_engine::Symbol;
+use ax_http_api::{parse_navigate_options, symbol_question};
 use ax_model::CodedError;
 use ax_proto::search::Summary;
-use ax_query_node_http::{parse_navigate_options, symbol_question};
-use ax_query_node_search::{
+use ax_search::{
     navigation::{Definition, Definitions},
     root::{NameSearch, NavigateOptions},
 };

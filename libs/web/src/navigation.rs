@@ -11,9 +11,9 @@ use crate::{
 };
 use ax_api::{navigate::Certainty, params::Params};
 use ax_engine::Occurrence;
+use ax_http_api::parse_position;
 use ax_model::{Code, CodedError};
-use ax_query_node_http::parse_position;
-use ax_query_node_search::{
+use ax_search::{
     navigation::{Cursor, Definitions, Hover, ReferenceFile, ReferenceFilter, References},
     root::NavigateOptions,
 };

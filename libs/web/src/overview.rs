@@ -10,10 +10,10 @@ use crate::{
     markdown,
 };
 use ax_api::history::CommitBody;
+use ax_http_api::history::RepoHistory;
 use ax_model::RepoName;
 use ax_proto::search::{FoundPath, Group, Repository, SearchOptions};
 use ax_query::{Atom, Matcher};
-use ax_query_node_http::history::RepoHistory;
 use ax_telemetry::blocking;
 use maud::{Markup, html};
 use std::time::Duration;

@@ -5,10 +5,10 @@ use crate::{
     html::{Name, address},
 };
 use ax_access::Scope;
+use ax_http_api::catalogue_body;
 use ax_model::CodedError;
 use ax_plugins::api::PluginBody;
 use ax_plugins::{Capability, Manifest, Release};
-use ax_query_node_http::catalogue_body;
 use axum::response::Response;
 use maud::{Markup, html};
 

@@ -6,10 +6,10 @@ use crate::{
     layout::{self, Head, Tab},
     suggestions,
 };
+use ax_http_api::{CallerContext, HttpState, retry_after, status_for_code};
 use ax_model::{Code, CodedError};
 use ax_proto::search::Advice;
 use ax_query::Suggestion;
-use ax_query_node_http::{CallerContext, HttpState, retry_after, status_for_code};
 use axum::response::Response;
 use futures::future::BoxFuture;
 use http::{header, request::Parts};

@@ -13,7 +13,7 @@ use crate::{
 use ax_engine::FileSearch;
 use ax_proto::search::{FileMatch, Line, Summary};
 use ax_query::Mode;
-use ax_query_node_search::{
+use ax_search::{
     excerpt,
     grouping::{FileGroup, group_files},
     query_parsing::ParsedText,

@@ -10,11 +10,11 @@ use crate::{
     results::{self, PAGE, Results},
     start,
 };
+use ax_http_api::parse_search_request;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{FileMatch, Missing, SearchOptions, Summary};
 use ax_query::{Atom, Count, Location, Matcher, OutputOptions, Query, Select};
-use ax_query_node_http::parse_search_request;
-use ax_query_node_search::{excerpt, grouping::group_files, root::is_same_file};
+use ax_search::{excerpt, grouping::group_files, root::is_same_file};
 use ax_telemetry::blocking;
 use axum::response::{IntoResponse as _, Redirect, Response};
 

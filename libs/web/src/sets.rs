@@ -1,7 +1,7 @@
 //! The start page's list of repository sets. `admin/sets.rs` has the forms that change them.
 
 use crate::html::{Name, address};
-use ax_query_node_search::root::Root;
+use ax_search::root::Root;
 use maud::{Markup, html};
 
 /// Maximum number of sets on the start page.

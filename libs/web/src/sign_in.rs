@@ -6,9 +6,9 @@ use crate::{
     problem,
 };
 use ax_api::params::Params;
+use ax_auth::{Audited, Flow};
+use ax_http_api::{CallerContext, HttpState, PathParams, path_param, status_for_code};
 use ax_model::{Code, CodedError};
-use ax_query_node_auth::{Audited, Flow};
-use ax_query_node_http::{CallerContext, HttpState, PathParams, path_param, status_for_code};
 use axum::{
     Extension, Router,
     extract::State,

@@ -6,7 +6,7 @@ use crate::{
     onboarding,
 };
 use ax_api::repos::{KnownRepository, ProgressBody};
-use ax_query_node_http::{CallerContext, known_repositories};
+use ax_http_api::{CallerContext, known_repositories};
 use axum::response::Response;
 use maud::{Markup, html};
 

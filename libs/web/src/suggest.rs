@@ -10,7 +10,7 @@ use crate::{
 use ax_engine::Origin;
 use ax_model::CodedError;
 use ax_proto::search::SymbolQuestion;
-use ax_query_node_search::root::{NavigateOptions, Root};
+use ax_search::root::{NavigateOptions, Root};
 use axum::response::Response;
 use maud::html;
 use std::time::Duration;

@@ -7,10 +7,10 @@ use crate::{
     overview, suggestions,
     version::Version,
 };
+use ax_http_api::parse_repo_name;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{FoundPath, PathQuestion, Repository};
-use ax_query_node_http::parse_repo_name;
-use ax_query_node_search::root::{NavigateAnswer, Root, unknown_repository};
+use ax_search::root::{NavigateAnswer, Root, unknown_repository};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use futures::future::join_all;
 use maud::{Markup, html};

@@ -7,10 +7,10 @@
 //! | is unavailable | the indexed version, with a warning |
 
 use crate::{Visit, html::file_address};
+use ax_http_api::{history, parse_repo_name};
 use ax_model::CodedError;
 use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
-use ax_query_node_http::{history, parse_repo_name};
-use ax_query_node_search::root::FoundFile;
+use ax_search::root::FoundFile;
 use ax_syntax::notebook;
 
 /// A version of a file.

@@ -7,7 +7,7 @@
 //! left unchanged, because the repository record no longer lists it.
 
 use crate::plan::Written;
-use ax_ingest_git::{
+use ax_git::{
     state::RepositoryState,
     tree_diff::{OldRoots, Roots, Trees, WalkError, WalkLimits, walk},
 };
@@ -114,7 +114,7 @@ pub fn roots(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ax_ingest_git::state::{BranchAt, Limits};
+    use ax_git::state::{BranchAt, Limits};
 
     fn at(branches: &[(&str, u8)]) -> RepositoryState {
         let branch = |(name, tree): &(&str, u8)| BranchAt {

@@ -5,7 +5,7 @@ use crate::{
     watermarks::Watermarks,
 };
 use ax_cluster::{facts_from_proto, facts_to_proto};
-use ax_ingest_git::state::{BranchAt, Limits, RepositoryState, Totals};
+use ax_git::state::{BranchAt, Limits, RepositoryState, Totals};
 use ax_model::{BranchHistory, BranchOrigin, RepoName, VersionToken};
 use ax_proto::cluster::{
     BranchAddition, BranchPosition, EmissionLimits, HistoryHead, IngestCheckpoint,

@@ -1,7 +1,7 @@
 //! Resolved ingest settings. Configuration files and environment variables are read elsewhere.
 
 use crate::Filter;
-use ax_ingest_git::source::Access;
+use ax_git::source::Access;
 use std::{path::PathBuf, time::Duration};
 
 /// Limits and intervals for the ingest role.
@@ -64,8 +64,8 @@ pub struct IngestConfig {
 
 impl IngestConfig {
     /// Returns the settings that the git reader needs.
-    pub fn source_config(&self) -> ax_ingest_git::SourceConfig {
-        ax_ingest_git::SourceConfig {
+    pub fn source_config(&self) -> ax_git::SourceConfig {
+        ax_git::SourceConfig {
             data_dir: self.data_dir.clone(),
             exclude: self.exclude.clone(),
             max_file_bytes: self.max_file_bytes,

@@ -1,7 +1,7 @@
 //! Errors from reading a repository or emitting its changes.
 
 use ax_changes::LogError;
-use ax_ingest_git::SourceError;
+use ax_git::SourceError;
 use ax_model::{Code, CodedError};
 use ax_telemetry::Panicked;
 

@@ -1,7 +1,7 @@
 //! Deletes directories in the data directory.
 
 use crate::IngestError;
-use ax_ingest_git::SourceError;
+use ax_git::SourceError;
 use std::{
     io::{self, ErrorKind},
     path::Path,

@@ -2,7 +2,7 @@
 //!
 //! The main type is [`IngestService`]. It tracks the registered repositories and appends changes on
 //! their branches to the change stream. Each sync of a repository is called a *step*, and
-//! [`sync_once`] runs a single step. `ax-ingest-git` reads the repositories and decodes their
+//! [`sync_once`] runs a single step. `ax-git` reads the repositories and decodes their
 //! files. A file that has no text is emitted with a skip reason. [`ports`] defines the traits for
 //! the coordination store and the object store.
 
@@ -36,7 +36,7 @@ mod sync;
 mod watermarks;
 pub mod webhook;
 
-pub use ax_ingest_git::{
+pub use ax_git::{
     progress::{Phase, Progress},
     source::Access,
 };

@@ -7,7 +7,7 @@ use crate::{
     history,
     purged_blobs::parse_ids,
 };
-use ax_ingest_git::source::{Mirror, Submodules};
+use ax_git::source::{Mirror, Submodules};
 use ax_model::{CodedError, RepoName, without_secrets};
 use ax_proto::cluster::{PurgeOrder, Registration};
 use ax_telemetry::blocking;

@@ -1,7 +1,7 @@
 //! Validates a registration before it is saved. An unreachable remote or a missing path is
 //! accepted, because it may become available later.
 
-use ax_ingest_git::source::{SourceLocation, compile_branches};
+use ax_git::source::{SourceLocation, compile_branches};
 use ax_model::{Code, CodedError, RepoName};
 use ax_proto::cluster::Registration;
 

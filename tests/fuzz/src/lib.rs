@@ -9,7 +9,7 @@ pub mod notebook;
 
 use content::Text;
 
-/// The only part of `ax-ingest-git` that [`notebook`] needs.
+/// The only part of `ax-git` that [`notebook`] needs.
 pub mod content {
     /// A text and its original encoding.
     pub struct Text {

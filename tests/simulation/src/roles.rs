@@ -17,7 +17,7 @@ use ax_indexer::{Indexer, IndexerConfig, IndexerDeps};
 use ax_ingest::{IngestConfig, IngestService, cluster::ClusterRecords};
 use ax_model::{Generation, Router};
 use ax_query_node::{QueryConfig, QueryNode};
-use ax_query_node_search::peers::RemoteLeaves;
+use ax_search::peers::RemoteLeaves;
 use ax_store::{RetryPolicy, Store};
 use std::{path::PathBuf, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;

@@ -3,7 +3,7 @@
 use super::add;
 use ax_api::repos::RegisterBody;
 use ax_client::{ApiError, Client};
-use ax_ingest_git::source::GitRepo;
+use ax_git::source::GitRepo;
 use ax_terminal::out::visible;
 use std::{
     fs::DirEntry,

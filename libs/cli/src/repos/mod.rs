@@ -18,7 +18,7 @@ use ax_api::{
     repos::RegisterBody,
 };
 use ax_client::{ApiError, Client};
-use ax_ingest_git::source::tags::PREFIX;
+use ax_git::source::tags::PREFIX;
 use ax_terminal::out::{fail, line};
 use clap::{Args, Subcommand, builder::BoolishValueParser};
 use std::{path::PathBuf, process::ExitCode};

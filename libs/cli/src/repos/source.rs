@@ -1,7 +1,7 @@
 //! Converts the path that a user typed to the source of a registration.
 
 use ax_client::Client;
-use ax_ingest_git::source::SourceLocation;
+use ax_git::source::SourceLocation;
 use std::{
     collections::BTreeMap,
     path::{Component, Path, PathBuf},

@@ -220,7 +220,7 @@ fn known_of_named(section: &str) -> Option<Table> {
     match section {
         "connections" => Some(crate::connections::known()),
         "grants" => Table::try_from(ax_proto::access::Grant::default()).ok(),
-        "code_hosts" => Table::try_from(ax_query_node_auth::CodeHostSection::default()).ok(),
+        "code_hosts" => Table::try_from(ax_auth::CodeHostSection::default()).ok(),
         _ => None,
     }
 }

@@ -1,5 +1,5 @@
 //! What a mask hides spends nothing of a search's time and memory. Whole answers are compared in
-//! `services/query/tests/all/permissions`.
+//! `services/query-node/tests/all/permissions`.
 
 use crate::common::{build, doc, key, lines, search_with};
 use ax_engine::{SearchOptions, Segment, Snapshot, Stop};

@@ -6,7 +6,7 @@ mod reformatted;
 mod walk;
 
 use crate::{Graph, HistoryError, graph::Result};
-use ax_ingest_git::tree_diff::key_path;
+use ax_git::tree_diff::key_path;
 use ax_proto::search::Commit;
 use gix::{ObjectId, bstr::BString};
 use quick_cache::{Weighter, sync::Cache};

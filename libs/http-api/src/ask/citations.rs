@@ -9,7 +9,7 @@ use ax_api::{
 use ax_model::{Code, CodedError};
 use ax_proto::search::SearchOptions;
 use ax_query::{Atom, Expr, Matcher, Query};
-use ax_query_node_search::root::Root;
+use ax_search::root::Root;
 
 pub(super) struct Citations<'a> {
     root: &'a Root,

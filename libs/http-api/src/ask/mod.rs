@@ -9,10 +9,10 @@ mod conversation;
 
 use crate::{CallerContext, HttpError, RequestId, request_body::parse_json_body};
 use ax_api::ask::{AskEvent, AskRequest};
+use ax_auth::AuditEntry;
 use ax_llm::ToolSpec;
 use ax_model::{Code, CodedError};
-use ax_query_node_auth::AuditEntry;
-use ax_query_node_search::root::Root;
+use ax_search::root::Root;
 use axum::{
     Extension,
     extract::Request,

@@ -5,7 +5,7 @@ use crate::{HttpState, parse_repo_name};
 use ax_api::history::{BlameBody, CommitsBody, DiffBody};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
-use ax_query_node_search::root::{FoundFile, Resolution, outdated_ingest};
+use ax_search::root::{FoundFile, Resolution, outdated_ingest};
 use ax_syntax::notebook;
 
 /// The history of a repository that the caller may read.

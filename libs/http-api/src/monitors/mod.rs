@@ -14,14 +14,14 @@ use ax_api::{
     },
     params::Params,
 };
+use ax_auth::Audited;
 use ax_cluster::{
     Cluster,
     monitors::{Event, LOG_LENGTH, Monitor, Target, TargetKind},
 };
 use ax_model::{Code, CodedError};
 use ax_monitors::{new_secret, redacted_address};
-use ax_query_node_auth::Audited;
-use ax_query_node_search::root::Root;
+use ax_search::root::Root;
 use axum::{
     Extension, Json,
     extract::{RawQuery, Request},

@@ -8,7 +8,7 @@ use ax_cluster::{
     replication::{Replicated, next_number},
 };
 use ax_model::{Code, CodedError};
-use ax_query_node_search::cluster_view::ClusterView;
+use ax_search::cluster_view::ClusterView;
 use std::time::Duration;
 
 const MAX_NAME_CHARS: usize = 100;

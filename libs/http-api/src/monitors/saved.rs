@@ -6,9 +6,9 @@ use crate::{
     request_body::parse_json_body,
 };
 use ax_api::monitors::{NewSavedSearch, SavedSearchBody, SavedSearchesBody};
+use ax_auth::Audited;
 use ax_cluster::monitors::SavedSearch;
-use ax_query_node_auth::Audited;
-use ax_query_node_search::query_parsing;
+use ax_search::query_parsing;
 use axum::{Json, extract::Request};
 use serde_json::json;
 

@@ -4,7 +4,7 @@ use ax_api::navigate::{
     Certainty, NamesBody, OccurrenceBody, PlaceBody, ReferenceFileBody, SymbolBody,
 };
 use ax_engine::{NameAtPosition, Origin, Symbol};
-use ax_query_node_search::{
+use ax_search::{
     navigation::{Cursor, Definition, ReferenceFile},
     root::NavigateAnswer,
 };

@@ -11,7 +11,7 @@ use ax_api::navigate::{
 };
 use ax_api::params::Params;
 use ax_model::{Code, CodedError};
-use ax_query_node_search::{
+use ax_search::{
     navigation::{Cursor, ReferenceFilter, References},
     root::within,
 };

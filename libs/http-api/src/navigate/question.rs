@@ -6,7 +6,7 @@ use ax_engine::SymbolQuery;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{PlaceQuestion, SymbolQuestion};
 use ax_query::{Atom, Field, Query};
-use ax_query_node_search::{
+use ax_search::{
     query_parsing,
     root::{NameSearch, NavigateOptions},
 };

@@ -9,12 +9,12 @@ use crate::{
     reply::Reply,
     request_body::{json_in, parse_json_body, read_body},
 };
+use ax_auth::Audited;
 use ax_model::{Code, CodedError};
 use ax_plugins::{
     Change, MAX_PACKAGE_BYTES, Package, Release,
     api::{ChangedBody, NewRelease, NewTrial, TrialBody},
 };
-use ax_query_node_auth::Audited;
 use ax_telemetry::blocking;
 use axum::{Json, extract::Request};
 use base64::{Engine, prelude::BASE64_STANDARD};

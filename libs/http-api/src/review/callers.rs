@@ -14,7 +14,7 @@ use ax_api::{navigate::Certainty, review::CodeLine};
 use ax_model::CodedError;
 use ax_proto::search::{FileMatch, PlaceQuestion};
 use ax_query::{Atom, Expr, Matcher};
-use ax_query_node_search::{
+use ax_search::{
     navigation::{Cursor, ReferenceFilter},
     root::NavigateOptions,
 };

@@ -11,7 +11,7 @@ use ax_api::{
 use ax_model::{Code, CodedError};
 use ax_proto::search::{FileMatch, SearchOptions, SearchRequest};
 use ax_query::{Atom, Expr, Field, Matcher, Mode, Pattern, Query, Select, Sort};
-use ax_query_node_search::{query_parsing, root::Root};
+use ax_search::{query_parsing, root::Root};
 use ax_telemetry::blocking;
 use axum::{Json, extract::RawQuery};
 use replace::{MAX_BYTES, Replacer, Rewritten};

@@ -4,7 +4,7 @@ use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, SHA256, digest};
 use ax_api::history::FileDiff;
 use ax_model::{Code, CodedError};
 use ax_query::{Mode, Pattern, Query};
-use ax_query_node_search::root::FoundFile;
+use ax_search::root::FoundFile;
 use ax_syntax::{Edit, StructuralPattern};
 use regex::{Regex, RegexBuilder};
 use std::time::Instant;

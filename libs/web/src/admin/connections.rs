@@ -21,9 +21,9 @@ use ax_api::{
     params::Params,
 };
 use ax_common::time;
+use ax_http_api::{CallerContext, HttpState};
 use ax_model::{Code, CodedError, now_ms};
 use ax_proto::connections::{ConnectionRequest, ConnectionSettings, Exclusions};
-use ax_query_node_http::{CallerContext, HttpState};
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 use serde_json::{Value, json};

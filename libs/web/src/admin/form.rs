@@ -10,11 +10,9 @@ use crate::{
 };
 use ax_access::Scope;
 use ax_api::params::Params;
+use ax_auth::{Audited, Credential};
+use ax_http_api::{CallerContext, HttpState, check_form, read_request_body, status_for_code};
 use ax_model::CodedError;
-use ax_query_node_auth::{Audited, Credential};
-use ax_query_node_http::{
-    CallerContext, HttpState, check_form, read_request_body, status_for_code,
-};
 use axum::{
     Extension, Router,
     body::Body,

@@ -12,9 +12,9 @@ use ax_api::{
     endpoints::{ADD_GRANT, LIST_GRANTS, REMOVE_GRANT},
     params::Params,
 };
+use ax_http_api::{CallerContext, HttpState};
 use ax_model::{Code, CodedError};
 use ax_proto::access::Grant;
-use ax_query_node_http::{CallerContext, HttpState};
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 

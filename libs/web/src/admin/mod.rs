@@ -19,9 +19,9 @@ mod widgets;
 
 use crate::layout::{self, Head};
 use ax_access::Scope;
+use ax_auth::Credential;
+use ax_http_api::{CallerContext, HttpState};
 use ax_model::CodedError;
-use ax_query_node_auth::Credential;
-use ax_query_node_http::{CallerContext, HttpState};
 use axum::{
     Router,
     response::{IntoResponse, Response},

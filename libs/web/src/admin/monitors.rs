@@ -18,9 +18,9 @@ use ax_api::{
     monitors::{LoggedEventBody, MonitorBody, MonitorDetails, NewMonitor},
     params::Params,
 };
+use ax_http_api::{CallerContext, HttpState};
 use ax_model::{Code, CodedError};
 use ax_proto::monitors::TargetKind;
-use ax_query_node_http::{CallerContext, HttpState};
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 

@@ -17,8 +17,8 @@ use ax_api::{
     endpoints::{GET_PERSON, LIST_PEOPLE, SIGN_OUT_PERSON},
     params::Params,
 };
+use ax_http_api::{CallerContext, HttpState};
 use ax_model::{Code, CodedError};
-use ax_query_node_http::{CallerContext, HttpState};
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 

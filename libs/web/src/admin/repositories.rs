@@ -19,8 +19,8 @@ use ax_api::{
     repos::{KnownRepository, RegisterBody},
 };
 use ax_common::format_bytes;
+use ax_http_api::{CallerContext, HttpState, known_repositories};
 use ax_model::{CodedError, now_ms};
-use ax_query_node_http::{CallerContext, HttpState, known_repositories};
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 

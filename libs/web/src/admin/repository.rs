@@ -18,8 +18,8 @@ use ax_api::{
     repos::{KnownRepository, ProgressBody, SkippedBody},
 };
 use ax_common::{format_age, format_bytes};
+use ax_http_api::{CallerContext, HttpState};
 use ax_model::{Code, CodedError, now_ms};
-use ax_query_node_http::{CallerContext, HttpState};
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 

@@ -17,8 +17,8 @@ use ax_api::{
     monitors::{NewSavedSearch, SavedSearchBody},
     params::Params,
 };
+use ax_http_api::{CallerContext, HttpState, saved_searches};
 use ax_model::{Code, CodedError};
-use ax_query_node_http::{CallerContext, HttpState, saved_searches};
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 

@@ -12,8 +12,8 @@ use ax_api::{
     params::Params,
     sets::{NewSet, SetBody},
 };
+use ax_http_api::{CallerContext, HttpState};
 use ax_model::{Code, CodedError};
-use ax_query_node_http::{CallerContext, HttpState};
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 

@@ -18,9 +18,9 @@ use ax_api::{
     snapshots::SnapshotSummary,
 };
 use ax_common::{format_age, format_bytes};
+use ax_http_api::{CallerContext, HttpState};
 use ax_model::{CodedError, without_secrets};
 use ax_proto::jobs::{CreateSnapshot, Job, NamedSnapshot, Schedule, job::Task};
-use ax_query_node_http::{CallerContext, HttpState};
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 

@@ -14,8 +14,8 @@ use ax_api::{
     health::troubles,
     status::{MemberBody, QuarantinedBody, ShardStatusBody, StatusBody},
 };
+use ax_http_api::HttpState;
 use ax_model::CodedError;
-use ax_query_node_http::HttpState;
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 

@@ -7,8 +7,8 @@ use crate::{
     version::{Age, Version},
 };
 use ax_api::history::BlameRangeBody;
+use ax_http_api::history::RepoHistory;
 use ax_model::{Code, CodedError};
-use ax_query_node_http::history::RepoHistory;
 use maud::{Markup, html};
 
 /// Fetches the blame, if the request has `blame`.

@@ -6,8 +6,8 @@ use crate::{
     html::{Name, Text, plural},
 };
 use ax_api::history::DiffBody;
+use ax_http_api::history::{DiffQuery, RepoHistory};
 use ax_model::CodedError;
-use ax_query_node_http::history::{DiffQuery, RepoHistory};
 use ax_telemetry::blocking;
 use axum::response::Response;
 use maud::{Markup, html};

@@ -6,9 +6,9 @@ use crate::{
     html::{Name, Text, quantity},
 };
 use ax_api::history::DiffBody;
+use ax_http_api::history::{DiffQuery, RepoHistory};
 use ax_model::CodedError;
 use ax_proto::search::Repository;
-use ax_query_node_http::history::{DiffQuery, RepoHistory};
 use ax_telemetry::blocking;
 use axum::response::Response;
 use maud::{Markup, html};

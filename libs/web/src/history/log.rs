@@ -2,8 +2,8 @@
 
 use super::commit_list;
 use crate::{Visit, html::file_address, tree};
+use ax_http_api::history::RepoHistory;
 use ax_model::CodedError;
-use ax_query_node_http::history::RepoHistory;
 use axum::response::Response;
 use maud::html;
 

@@ -17,7 +17,7 @@ use ax_api::{
 use ax_model::CodedError;
 use ax_proto::search::{Group, Line, SearchRequest, Span};
 use ax_query::{Atom, Expr, HistoryScope, Matcher, Query, Select};
-use ax_query_node_search::{excerpt, json::file_body, query_parsing::ParsedText};
+use ax_search::{excerpt, json::file_body, query_parsing::ParsedText};
 use axum::response::Response;
 use maud::{Markup, html};
 use std::slice;

@@ -10,9 +10,9 @@ use ax_api::{
     trend::{SeriesBody, TrendBody},
 };
 use ax_common::dates::Interval;
+use ax_http_api::history::read_trend;
 use ax_model::{Code, CodedError};
 use ax_query::{Atom, Matcher, Query};
-use ax_query_node_http::history::read_trend;
 use axum::response::Response;
 use maud::{Markup, html};
 

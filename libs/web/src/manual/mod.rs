@@ -9,8 +9,8 @@ mod search;
 
 use crate::{html::Name, layout};
 use ax_api::params::Params;
+use ax_http_api::{HttpState, PathParams, path_param};
 use ax_manual::{Entry, File};
-use ax_query_node_http::{HttpState, PathParams, path_param};
 use axum::{
     Router,
     response::{IntoResponse, Redirect, Response},

@@ -1,7 +1,7 @@
 //! Links a fetch to the connection that registered the repository.
 
 use super::Connections;
-use ax_ingest_git::source::HostAccount;
+use ax_git::source::HostAccount;
 use ax_proto::cluster::Registration;
 use gix::sec::identity::Account;
 use std::{fmt, sync::Arc};

@@ -27,8 +27,8 @@ use crate::{
 };
 use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, replication::Replicator};
+use ax_git::source::HostAccount;
 use ax_hosts::{Client, Settings};
-use ax_ingest_git::source::HostAccount;
 use ax_model::{Code, CodedError};
 use ax_proto::{cluster::Registration, connections::ConnectionSettings};
 use parking_lot::Mutex;
@@ -144,7 +144,7 @@ impl Connections {
             return Ok(());
         }
         let authorities =
-            self.config.ca_file.as_deref().map(ax_ingest_git::source::read_authorities).transpose();
+            self.config.ca_file.as_deref().map(ax_git::source::read_authorities).transpose();
         let authorities = authorities
             .map_err(|error| CodedError::new(Code::ConfigUnreadable, error.to_string()))?;
         let mut client =

@@ -21,7 +21,7 @@ pub(crate) use reader::{ContentReader, Revision, Shown};
 pub(crate) use redactions::redacted_additions;
 
 use crate::{Filter, Filtered};
-use ax_ingest_git::{charset::Charset, content::classify, notebook};
+use ax_git::{charset::Charset, content::classify, notebook};
 use ax_model::{Code, CodedError, SkipReason};
 use ax_proto::search::OmissionReason;
 use bytes::Bytes;

@@ -11,8 +11,8 @@
 //! A version that is withheld only because of its dates may be clean, so it is reported as a gap.
 
 use super::Withheld;
+use ax_git::tree_diff::key_path;
 use ax_history::{Graph, HistoryError};
-use ax_ingest_git::tree_diff::key_path;
 use ax_proto::cluster::PurgedContent;
 use gix::{ObjectId, bstr::ByteSlice};
 use std::{

@@ -2,8 +2,8 @@
 
 use super::{Decoding, Policy, Text, Unfiltered, Withheld, purged_paths::PurgedPaths};
 use crate::{Filter, purged_blobs::purged_blob_ids};
+use ax_git::{source::PathSelection, tree_diff::key_path};
 use ax_history::{Entry, Graph};
-use ax_ingest_git::{source::PathSelection, tree_diff::key_path};
 use ax_model::{Code, CodedError, SkipReason};
 use ax_proto::cluster::Registration;
 use bytes::Bytes;

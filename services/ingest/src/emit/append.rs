@@ -11,7 +11,7 @@ use crate::{
 };
 use ax_changes::{Appended, ChangeLog, LogError, NewRecord, codec};
 use ax_common::Backoff;
-use ax_ingest_git::progress::Progress;
+use ax_git::progress::Progress;
 use ax_model::{Generation, VersionToken};
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::{

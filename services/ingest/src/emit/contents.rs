@@ -1,6 +1,6 @@
 //! Reads file contents from git or from a plain directory.
 
-use ax_ingest_git::{
+use ax_git::{
     source::directory::{self, LiveFiles},
     tree_diff::{Item, read_verified},
 };

@@ -6,7 +6,7 @@
 
 use super::pipeline::Job;
 use crate::IngestError;
-use ax_ingest_git::{
+use ax_git::{
     SourceError,
     progress::Progress,
     tree_diff::{PathChange, WalkError},

@@ -14,7 +14,7 @@ use crate::{
     plan::{Unreadable, UnreadableFiles},
     ports::BlobSink,
 };
-use ax_ingest_git::{
+use ax_git::{
     notebook,
     progress::Progress,
     source::directory::LiveFiles,
@@ -135,7 +135,7 @@ impl Job {
 
     /// Calls `visit` for each path to emit, until it returns false.
     pub(super) fn walk(&self, visit: &mut dyn FnMut(PathChange) -> bool) -> Result<(), WalkError> {
-        let repo = ax_ingest_git::source::thread_handle(&self.trees);
+        let repo = ax_git::source::thread_handle(&self.trees);
         walk(&OdbTrees(&repo), &self.roots, self.limits(), &mut |change| {
             !self.is_wanted(&repo, &change) || visit(change)
         })
@@ -217,7 +217,7 @@ fn read(
     counted: &Counted,
     out: &mpsc::Sender<Outgoing>,
 ) -> Result<(), IngestError> {
-    let repo = ax_ingest_git::source::thread_handle(&job.trees);
+    let repo = ax_git::source::thread_handle(&job.trees);
     let runtime = tokio::runtime::Handle::current();
     let put_blob = |bytes| runtime.block_on(job.blobs.put(bytes));
     let maker = VersionMaker {

@@ -33,11 +33,10 @@ impl RecordMaker {
     /// Builds the change for a path, preceded by deletions for the shards that held the path under
     /// other spreads. If `versions` is empty, the path is deleted.
     ///
-    /// No path is rejected here, because [`ax_ingest_git::tree_diff::key_path`] turns any path into a valid
+    /// No path is rejected here, because [`ax_git::tree_diff::key_path`] turns any path into a valid
     /// key.
     pub fn path(&self, path: &BStr, versions: Vec<FileVersion>) -> Vec<NewRecord> {
-        let Ok(key) = DocKey::new(self.repo.clone(), ax_ingest_git::tree_diff::key_path(path))
-        else {
+        let Ok(key) = DocKey::new(self.repo.clone(), ax_git::tree_diff::key_path(path)) else {
             return Vec::new();
         };
         let here = self.router.shard_for_key(&key, self.spread);

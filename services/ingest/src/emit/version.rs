@@ -6,7 +6,7 @@ use crate::{
     content::{Decoding, Policy, Unfiltered, Withheld},
     plan::Unreadable,
 };
-use ax_ingest_git::{
+use ax_git::{
     SourceError,
     generated::is_generated,
     notebook,

@@ -5,8 +5,8 @@ use crate::{
     Filter,
     content::{ContentReader, Revision, Text, Withheld},
 };
+use ax_git::{source::PathSelection, tree_diff::key_path};
 use ax_history::{Change, Describer, Entry, Graph, Head, HistoryError, OtherVersions};
-use ax_ingest_git::{source::PathSelection, tree_diff::key_path};
 use ax_model::CodedError;
 use ax_proto::{
     changes::{CommitHeader, DiffPart, FileChange},

@@ -3,11 +3,11 @@
 
 use super::{LOG_PAGE, PAGE_TIME, Reader, gone, lacks};
 use crate::content::{Shown, Text, Withheld, redacted_additions};
-use ax_history::{Change, Entry};
-use ax_ingest_git::{
+use ax_git::{
     source::head_commit,
     tree_diff::{git_path, key_path},
 };
+use ax_history::{Change, Entry};
 use ax_model::CodedError;
 use ax_proto::search::{Commit, Diff, DiffHunk, FileDiff, HistoryResponse, OmissionReason};
 use gix::ObjectId;

@@ -1,7 +1,7 @@
 //! Distinguishes history that does not exist from history that this process cannot see.
 
 use super::{Reader, lacks, open};
-use ax_ingest_git::source::{Mirror, SourceLocation};
+use ax_git::source::{Mirror, SourceLocation};
 use ax_model::{Code, CodedError, RepoName};
 use ax_proto::{
     cluster::Registration,

@@ -20,8 +20,7 @@ impl Reader<'_> {
             .filter_map(|it| Some((it.name.clone(), self.object_id(&it.commit)?)))
             .collect();
         heads.retain(|(_, id)| self.repo.has_object(id));
-        let head =
-            ax_ingest_git::source::head_commit(self.repo).or(heads.first().map(|(_, id)| *id));
+        let head = ax_git::source::head_commit(self.repo).or(heads.first().map(|(_, id)| *id));
         // A monitor's message can be sent before the repository's record has the push.
         let in_git = self.request.heads.iter().filter_map(|name| {
             let id = super::reachable::ref_commit(self.repo, &format!("refs/heads/{name}"))?;

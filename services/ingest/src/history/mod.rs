@@ -21,11 +21,11 @@ pub(crate) use commit_reader::{Changes, CommitReader, Comparison, unlimited_grap
 pub(crate) use reachable::find_path;
 
 use crate::{Filter, content::ContentReader};
-use ax_history::{Graph, LogCursor};
-use ax_ingest_git::{
+use ax_git::{
     source::{GitRepo, Mirror, SourceLocation, head_commit},
     tree_diff::git_path,
 };
+use ax_history::{Graph, LogCursor};
 use ax_model::{Code, CodedError, RepoName};
 use ax_proto::{
     cluster::Registration,

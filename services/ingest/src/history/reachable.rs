@@ -4,7 +4,7 @@
 //! **witness** of a commit, which is the ref that last led to it, is tried first, and then the branches.
 
 use super::{blob_at, gone, lacks};
-use ax_ingest_git::{source::reftable, tree_diff::git_path};
+use ax_git::{source::reftable, tree_diff::git_path};
 use ax_model::CodedError;
 use gix::{
     ObjectId, Repository, revision::walk::Sorting, traverse::commit::simple::CommitTimeOrder,

@@ -1,8 +1,8 @@
 //! Resolves tags, abbreviated commit IDs, git's suffixes `~N` and `^N`, and dates.
 
 use super::{Reader, gaps, lacks, reachable};
+use ax_git::source::tags;
 use ax_history::Timeline;
-use ax_ingest_git::source::tags;
 use ax_model::CodedError;
 use ax_proto::search::{Branch, Commit, GapKind, HistoryResponse};
 use gix::{ObjectId, hash::Prefix, objs::Kind};

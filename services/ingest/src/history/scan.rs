@@ -5,8 +5,8 @@ use super::{
     PAGE_TIME, Reader, lacks, reachable,
     search::{Match, ParsedSearch, Searcher},
 };
+use ax_git::tree_diff::key_path;
 use ax_history::Entry;
-use ax_ingest_git::tree_diff::key_path;
 use ax_model::CodedError;
 use ax_proto::search::{Branch, BranchScope, FileMatch, Group, HistoryResponse, Scan, Span};
 use gix::{ObjectId, bstr::BString};

@@ -4,11 +4,11 @@
 use super::{Reader, lacks};
 use crate::content::{Revision, Text, Withheld};
 use ax_engine::{FileSearch, SearchOptions, Stop, UnindexedFile, UnindexedHit};
-use ax_history::Entry;
-use ax_ingest_git::{
+use ax_git::{
     source::{PathSelection, head_commit},
     tree_diff::key_path,
 };
+use ax_history::Entry;
 use ax_model::{CodedError, RepositoryFacts};
 use ax_proto::search::{HistorySearch, Repository};
 use ax_query::{Limits, Query, Select};

@@ -9,7 +9,7 @@ use super::{
     parse_heads, submit,
 };
 use crate::{Deps, IngestConfig, IngestError, history};
-use ax_ingest_git::SourceError;
+use ax_git::SourceError;
 use ax_model::{RepoName, RepositoryFacts};
 use ax_proto::cluster::{DeferredPush, IngestCheckpoint, Registration};
 use ax_telemetry::{Priority, in_background};

@@ -4,8 +4,8 @@ use super::{ActiveMonitors, Push, catalogue::ParsedMonitor, short_id};
 use crate::history::{Changes, CommitReader, Comparison, unlimited_graph};
 use ax_cluster::monitors::{Event, derive_id};
 use ax_engine::{CommitMatcher, CommitSource, SearchOptions, Stop, Trigrams};
+use ax_git::tree_diff::git_path;
 use ax_history::{Graph, HistoryError, MovedCommit};
-use ax_ingest_git::tree_diff::git_path;
 use ax_model::{CodedError, now_ms};
 use ax_proto::{
     changes::{CommitHeader, DiffPart},
@@ -57,7 +57,7 @@ pub(super) fn events(push: &Push, monitors: &ActiveMonitors, effort: Effort) -> 
 
 /// Checks whether the push may have dropped commits from the default branch.
 pub(super) fn rewrites_default(push: &Push) -> bool {
-    let (repo, (name, new)) = (ax_ingest_git::source::thread_handle(&push.repo), &push.after[0]);
+    let (repo, (name, new)) = (ax_git::source::thread_handle(&push.repo), &push.after[0]);
     let old = push.before.iter().find(|old| old.0 == *name).or(push.before.first());
     old.is_some_and(|(_, old)| {
         !ax_history::divergence(&unlimited_graph(&repo), *new, *old)
@@ -70,7 +70,7 @@ fn check_commits(
     watches: &mut [Watch<'_>],
     deadline: Option<Instant>,
 ) -> Result<(), CodedError> {
-    let repo = ax_ingest_git::source::thread_handle(&push.repo);
+    let repo = ax_git::source::thread_handle(&push.repo);
     let graph = deadline.map_or_else(|| unlimited_graph(&repo), |at| Graph::new(&repo, at));
     let head = push.after.first().map(|(_, id)| *id);
     let mut reader =

@@ -17,8 +17,8 @@ pub(crate) use deferred::DeferredPushes;
 
 use crate::{Deps, Filter, IngestError};
 use ax_cluster::monitors::Event;
+use ax_git::source::Snapshot;
 use ax_history::Head;
-use ax_ingest_git::source::Snapshot;
 use ax_model::{ContentHash, RepositoryFacts};
 use ax_proto::cluster::{
     DeferredPush, HistoryHead, IngestCheckpoint, MonitoredBranches, Registration,

@@ -22,7 +22,7 @@
 //! Older paths are deleted by the repository record at the end of the emission, so no path is
 //! missing in the meantime.
 
-use ax_ingest_git::state::{BranchAt, Limits, RepositoryState, Totals};
+use ax_git::state::{BranchAt, Limits, RepositoryState, Totals};
 use ax_model::BranchHistory;
 use gix::{ObjectId, bstr::BString};
 use std::collections::BTreeSet;

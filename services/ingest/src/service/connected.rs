@@ -1,8 +1,8 @@
 //! Service operations used by code host connections.
 
 use super::{CheckRequest, IngestHandle, Shared};
+use ax_git::source::HostAccount;
 use ax_hosts::Event;
-use ax_ingest_git::source::HostAccount;
 use ax_model::CodedError;
 use ax_proto::cluster::Registration;
 use std::sync::Arc;

@@ -11,7 +11,7 @@ use crate::{
     scheduler::{Check, Ended},
     sync::Worker,
 };
-use ax_ingest_git::progress::Progress;
+use ax_git::progress::Progress;
 use ax_model::now_ms;
 use tokio::task::{Id, JoinError};
 

@@ -13,7 +13,7 @@ use crate::{
     ports::StoredCheckpoint,
     watermarks::{self, Checked, LeaderEpochs, Watermarks},
 };
-use ax_ingest_git::SourceError;
+use ax_git::SourceError;
 use ax_model::{Offset, RepoName, ShardId};
 use ax_proto::cluster::{IngestCheckpoint, Overtaken};
 use futures::{StreamExt, stream};

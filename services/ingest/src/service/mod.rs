@@ -24,7 +24,7 @@ use crate::{
     scheduler::{Ended, Lane, Lanes, Scheduler},
     sync::{Capacity, Worker},
 };
-use ax_ingest_git::{
+use ax_git::{
     source::{Mirror, SourceLocation},
     watcher::Watcher,
 };

@@ -3,8 +3,8 @@
 
 use super::{IngestHandle, IngestService, Shared};
 use crate::{IngestError, scheduler::Pace};
+use ax_git::SourceError;
 use ax_hosts::{Meter, metered_host, rate_limit_wait};
-use ax_ingest_git::SourceError;
 use ax_proto::cluster::Registration;
 use parking_lot::Mutex;
 use std::{

@@ -8,7 +8,7 @@
 
 use super::Shared;
 use crate::Deps;
-use ax_ingest_git::progress::{Phase, Progress};
+use ax_git::progress::{Phase, Progress};
 use ax_proto::cluster::IngestProgress;
 use std::time::Duration;
 

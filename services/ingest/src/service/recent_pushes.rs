@@ -6,7 +6,7 @@
 
 use super::{CheckRequest, IngestService, LANES, Shared};
 use crate::IngestError;
-use ax_ingest_git::source::SourceLocation;
+use ax_git::source::SourceLocation;
 use ax_proto::cluster::Registration;
 use ax_telemetry::try_blocking;
 use std::{

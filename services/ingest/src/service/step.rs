@@ -6,7 +6,7 @@ use crate::{
     ports::Claim,
     sync::{Capacity, Control, Worker},
 };
-use ax_ingest_git::{progress::Progress, watcher::Watcher};
+use ax_git::{progress::Progress, watcher::Watcher};
 use ax_model::now_ms;
 use ax_telemetry::Causes;
 use std::{

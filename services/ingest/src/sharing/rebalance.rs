@@ -11,7 +11,7 @@ use crate::{
 };
 use ax_cluster::{IngestRequest, Lock, Member, Record as _, Role};
 use ax_coordination::Expect;
-use ax_ingest_git::source::SourceLocation;
+use ax_git::source::SourceLocation;
 use ax_model::now_ms;
 use ax_telemetry::try_blocking;
 use std::{collections::BTreeMap, time::Duration};

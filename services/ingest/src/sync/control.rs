@@ -2,7 +2,7 @@
 
 use super::capacity::Capacity;
 use crate::{IngestConfig, ports::ClaimCheck};
-use ax_ingest_git::{progress::Progress, watcher::Watcher};
+use ax_git::{progress::Progress, watcher::Watcher};
 use ax_model::{RepoName, now_ms};
 use std::{
     sync::{Arc, atomic::AtomicBool},

@@ -16,7 +16,7 @@ use crate::{
     ports::StoredCheckpoint,
     watermarks::Watermarks,
 };
-use ax_ingest_git::{
+use ax_git::{
     SourceError,
     progress::Phase,
     source::Snapshot,
@@ -170,7 +170,7 @@ impl Emission<'_> {
         let (before, as_of, added) = (self.known.history.clone(), step.as_of, step.added.clone());
         let limits = emit::walk_limits(self.config, false);
         try_blocking(move || {
-            let repo = ax_ingest_git::source::thread_handle(&trees);
+            let repo = ax_git::source::thread_handle(&trees);
             let (states, additions) = ((&complete, &target), (as_of, added.as_slice()));
             branches::history(&OdbTrees(&repo), limits, &before, states, additions)
                 .map_err(|error| IngestError::Source(SourceError::Corrupt(error.to_string())))

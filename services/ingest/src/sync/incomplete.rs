@@ -1,7 +1,7 @@
 //! Describes the unreadable parts of a repository, and how to fix them.
 
 use crate::{IngestError, plan::UnreadableFiles};
-use ax_ingest_git::{SourceError, source::Snapshot};
+use ax_git::{SourceError, source::Snapshot};
 
 /// Describes the `files` and submodules that are missing from the stream. Empty if there are none.
 pub(super) fn describe(snapshot: &Snapshot, files: &UnreadableFiles) -> String {

@@ -8,7 +8,7 @@
 
 use super::deps::Deps;
 use crate::IngestError;
-use ax_ingest_git::{
+use ax_git::{
     source::{GitFolders, MissingSubmodule, Refs, Source},
     state::RepositoryState,
     watcher::Watcher,

@@ -18,7 +18,7 @@ use crate::{
     plan::{self, Known, Step},
     purged_blobs,
 };
-use ax_ingest_git::source::directory::DirectorySource;
+use ax_git::source::directory::DirectorySource;
 use ax_model::now_ms;
 use ax_telemetry::try_blocking;
 use std::path::Path;

@@ -22,7 +22,7 @@ use crate::{
     emit::{self, Appender, Job, RecordMaker},
     plan::{Known, Written},
 };
-use ax_ingest_git::{
+use ax_git::{
     progress::Phase,
     source::{Mirror, Source, SourceLocation, Submodules, directory::DirectorySource},
     state::RepositoryState,

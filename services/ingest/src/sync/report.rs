@@ -1,6 +1,6 @@
 //! The result of a step.
 
-use ax_ingest_git::state::Totals;
+use ax_git::state::Totals;
 use ax_model::VersionToken;
 use std::time::Duration;
 

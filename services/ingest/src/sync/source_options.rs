@@ -1,7 +1,7 @@
 //! Derives the options for reading a repository from its registration.
 
 use crate::IngestConfig;
-use ax_ingest_git::{
+use ax_git::{
     SourceConfig,
     progress::Phase,
     source::{GitRepo, SnapshotOptions},

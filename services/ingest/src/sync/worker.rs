@@ -18,7 +18,7 @@ use crate::{
     plan::{self, Known, Step},
     purged_blobs,
 };
-use ax_ingest_git::{
+use ax_git::{
     SourceError,
     progress::Phase,
     source::{GitRepo, Mirror, Snapshot, Source, SourceLocation, directory::DirectorySource},

@@ -3,7 +3,7 @@
 #[path = "../../../../tests/fuzz/src/parsers.rs"]
 mod parsers;
 
-use ax_ingest_git::{content::Text, notebook};
+use ax_git::{content::Text, notebook};
 use std::{fs, path::Path};
 
 #[test]

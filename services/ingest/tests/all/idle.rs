@@ -1,8 +1,8 @@
 //! Repositories in which nothing moves cost next to nothing, and are there at once when something does.
 
 use crate::support::{Fixture, Repo, eventually};
+use ax_git::source::{GitRepo, Source};
 use ax_ingest::{Control, IngestService, Outcome, Worker};
-use ax_ingest_git::source::{GitRepo, Source};
 use ax_proto::cluster::{IngestCheckpoint, Registration};
 use std::{path::Path, time::Duration};
 use tokio_util::sync::CancellationToken;

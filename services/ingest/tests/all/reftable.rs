@@ -1,8 +1,8 @@
 //! Local repositories in git's reftable format.
 
 use crate::support::{Fixture, Repo, eventually};
+use ax_git::{source::GitRepo, watcher::Watcher};
 use ax_ingest::history;
-use ax_ingest_git::{source::GitRepo, watcher::Watcher};
 use ax_model::Code;
 use ax_proto::search::{HistoryPart, HistoryRequest};
 use std::time::Duration;

@@ -1,9 +1,9 @@
 //! Remotes over ssh and HTTPS, on real servers: followed in all that they do, refused, silent, away.
 
 use crate::support::{Fixture, Repo, stalling};
+use ax_git::source::Mirror;
 use ax_harness::{GitHttps, Sshd};
 use ax_ingest::{IngestError, Outcome};
-use ax_ingest_git::source::Mirror;
 use ax_model::Code;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use std::{path::Path, time::Duration};

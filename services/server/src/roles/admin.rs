@@ -8,12 +8,12 @@ use ax_cluster::{
     replication::Replicator, shard_key,
 };
 use ax_coordination::Expect;
+use ax_http_api::admin::{Admin, NewRepository, PathChanges, RequestedRebuild};
 use ax_model::{
     Code, CodedError, Generation, Manifest, Offset, RebuildNumber, RepoName, ShardId, Sharding,
     VersionToken, without_secrets,
 };
 use ax_proto::cluster::PathRules;
-use ax_query_node_http::admin::{Admin, NewRepository, PathChanges, RequestedRebuild};
 use ax_store::{Store, StoreError};
 use std::{future::Future, pin::Pin, sync::Arc};
 use tokio::sync::OnceCell;

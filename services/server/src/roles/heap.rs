@@ -4,8 +4,8 @@
 //! profile therefore shows all live memory, regardless of when it was allocated. A counting wrapper
 //! around the allocator would give the total, but not the functions responsible.
 
+use ax_http_api::HttpError;
 use ax_model::{Code, CodedError};
-use ax_query_node_http::HttpError;
 use axum::{Json, Router, routing::post};
 use jemalloc_pprof::{PROF_CTL, StackProfile};
 use serde::Serialize;

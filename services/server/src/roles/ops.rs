@@ -2,8 +2,8 @@
 
 use super::{heap, profile, protection, startup::Startup};
 use ax_config::Config;
+use ax_http_api::guarded_routes;
 use ax_model::{Code, CodedError};
-use ax_query_node_http::guarded_routes;
 use ax_telemetry::MetricsHandle;
 use axum::{Router, http::header, routing::get, serve::ListenerExt as _};
 use std::io::ErrorKind;

@@ -6,8 +6,8 @@
 //! unwinders. That function takes locks that the interrupted thread may hold, for example while
 //! unwinding a panic.
 
+use ax_http_api::HttpError;
 use ax_model::{Code, CodedError};
-use ax_query_node_http::HttpError;
 use axum::{Json, Router, extract::State, routing::post};
 use serde::{Deserialize, Serialize};
 use std::{path::Path, process::Stdio};

@@ -1,10 +1,10 @@
 //! Loads the admin token and the TLS certificates, and monitors certificate expiry.
 
 use ax_access::Keys;
+use ax_auth::AdminToken;
 use ax_config::Config;
 use ax_model::{Code, CodedError};
 use ax_query_node::Certificates;
-use ax_query_node_auth::AdminToken;
 use ax_tls::{CertificateFiles, PeerCertificates, ServerCertificates, TlsError};
 use std::{path::Path, time::Duration};
 

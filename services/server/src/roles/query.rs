@@ -14,14 +14,12 @@ use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, Shape, replication::Replicator};
 use ax_config::{Config, address};
 use ax_coordination::Coordination;
+use ax_http_api::{KeepAlive, Shutdown, Timeouts};
 use ax_model::{CodedError, Generation};
 use ax_plugins::{Plugins, World};
 use ax_query_node::{Deps, QueryConfig, QueryNode, StartError, config::waiting_for};
-use ax_query_node_http::{KeepAlive, Shutdown, Timeouts};
-use ax_query_node_search::root::History;
-use ax_query_node_search::{
-    query_log::QueryLogRules, result_cache::ResultRules, scrub::ScrubRules,
-};
+use ax_search::root::History;
+use ax_search::{query_log::QueryLogRules, result_cache::ResultRules, scrub::ScrubRules};
 use ax_store::{LocalSegmentSources, Store};
 use ax_telemetry::Telemetry;
 use axum::Router;
@@ -253,7 +251,7 @@ impl HealthServer {
             grace: CLOSE_TIMEOUT,
         };
         let ending = Shutdown { leaving: stop.clone(), stop: stop.clone() };
-        let serving = ax_query_node_http::serve(listener, router, timeouts, certificates, ending);
+        let serving = ax_http_api::serve(listener, router, timeouts, certificates, ending);
         Ok(Self { serving: tokio::spawn(serving), stop })
     }
 

@@ -2,8 +2,8 @@
 
 use crate::roles::admin::name_from_source;
 use ax_cli::repos::{absolute_source, registered_source};
+use ax_http_api::admin::NewRepository;
 use ax_model::{Code, CodedError, PartialFacts, RepoName, without_secrets};
-use ax_query_node_http::admin::NewRepository;
 use std::{collections::BTreeMap, path::Path};
 
 /// A `--repo` argument: `PATH`, `URL`, `NAME=PATH` or `NAME=URL`.

@@ -7,7 +7,7 @@ use crate::{
 };
 use ax_model::{Code, CodedError, Generation};
 use ax_proto::search::{FileRequest, FileResponse, ListRequest, ListResponse, NavigateResponse};
-use ax_query_node_search::{
+use ax_search::{
     grpc_error::LeafError,
     leaf::Leaf,
     peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},

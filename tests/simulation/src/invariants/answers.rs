@@ -42,7 +42,7 @@ impl Checker {
         } else {
             "answers checked, complete"
         });
-        let coverage = ax_query_node_search::root::shard_coverage(summary);
+        let coverage = ax_search::root::shard_coverage(summary);
         or_end(coverage.check(sharding, question.token.as_ref()));
         answer.files.iter().for_each(|file| self.check_text(file));
         self.last_token = coverage.token();

@@ -154,7 +154,7 @@ fn finish(builder: SegmentBuilder, index: &Path, number: usize) -> Result<()> {
 fn doc(raw: Vec<u8>) -> Doc {
     let blob = BlobId(ContentHash::of(&raw).0[..20].to_vec());
     let num_bytes = raw.len() as u64;
-    let text = ax_ingest_git::content::classify(raw, None);
+    let text = ax_git::content::classify(raw, None);
     let version = FileVersion {
         blob,
         branches: vec!["main".to_owned()],

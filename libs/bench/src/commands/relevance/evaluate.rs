@@ -74,7 +74,7 @@ pub fn ask(
         set.map_err(|error| CodedError::new(Code::ConfigBadValue, error.to_string()))?;
     }
     let ranking = Arc::new(ranking);
-    let limits = ax_query_node_search::root::RequestLimits::default();
+    let limits = ax_search::root::RequestLimits::default();
     let one = |question: &&Question| {
         let options = SearchOptions {
             limit: DEPTH,

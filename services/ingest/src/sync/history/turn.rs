@@ -13,7 +13,7 @@ use crate::{
     sync::takeover::Takeover,
     watermarks::Watermarks,
 };
-use ax_ingest_git::SourceError;
+use ax_git::SourceError;
 use ax_model::{Code, CodedError, ContentHash, RepoName, VersionToken, now_ms};
 use ax_proto::cluster::{HistoryCheckpoint, HistoryPass, IngestCheckpoint, Registration};
 use ax_telemetry::{Priority, blocking, in_background};

@@ -2,7 +2,7 @@
 
 use super::{absolute, cache_folder, scratch_folder, store_backend};
 use ax_config::Config;
-use ax_query_node_http::storage::DataDirectory;
+use ax_http_api::storage::DataDirectory;
 use ax_store::Backend;
 use std::path::PathBuf;
 

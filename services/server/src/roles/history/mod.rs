@@ -6,14 +6,14 @@ mod remote;
 pub use remote::remote;
 
 use async_trait::async_trait;
+use ax_auth::AdminToken;
 use ax_cluster::{Cluster, IngestCheckpoint, Registration};
 use ax_config::Config;
+use ax_http_api::require_admin_token;
 use ax_model::{Code, CodedError, ContentHash};
 use ax_plugins::Plugins;
 use ax_proto::search::{HistoryRequest, HistoryResponse};
-use ax_query_node_auth::AdminToken;
-use ax_query_node_http::require_admin_token;
-use ax_query_node_search::root::History;
+use ax_search::root::History;
 use ax_telemetry::blocking;
 use axum::{Router, http::StatusCode, routing::post};
 use bytes::Bytes;
@@ -124,5 +124,5 @@ fn unavailable(why: impl ToString) -> CodedError {
 
 /// A lasting error is 410, because 404 means that ingest does not have the route.
 fn status(code: Code) -> StatusCode {
-    if code.is_temporary() { ax_query_node_http::status_for_code(code) } else { StatusCode::GONE }
+    if code.is_temporary() { ax_http_api::status_for_code(code) } else { StatusCode::GONE }
 }

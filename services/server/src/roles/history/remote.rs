@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use ax_config::Config;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{HistoryRequest, HistoryResponse};
-use ax_query_node_search::root::History;
+use ax_search::root::History;
 use ax_tls::PeerCertificates;
 use axum::{
     BoxError,

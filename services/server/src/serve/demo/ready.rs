@@ -48,5 +48,5 @@ async fn is_indexed(cluster: &Cluster, node: &QueryNode, names: &[&str]) -> Opti
             return Some(false);
         }
     }
-    Some(!ax_query_node_search::root::has_shard_gap(&summary))
+    Some(!ax_search::root::has_shard_gap(&summary))
 }

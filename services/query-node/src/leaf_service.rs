@@ -2,12 +2,12 @@
 
 use crate::generations::OpenGenerations;
 use ax_api::GENERATION_HEADER;
+use ax_auth::Gate;
 use ax_proto::search::{
     FileRequest, FileResponse, LeafEvent, LeafRequest, ListRequest, ListResponse, NavigateRequest,
     NavigateResponse, Readable, ShardPart, ShardsRequest, leaf_event::Event, leaf_server,
 };
-use ax_query_node_auth::Gate;
-use ax_query_node_search::{
+use ax_search::{
     grpc_error::to_status,
     leaf::Leaf,
     peers::{PEER_TOKEN, REQUEST_ID, ShardNavigateRequest, ShardReply},

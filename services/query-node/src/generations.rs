@@ -8,8 +8,8 @@ use crate::{
 use arc_swap::ArcSwap;
 use ax_api::GENERATION_HEADER;
 use ax_cluster::{GenerationWatch, Generations};
+use ax_http_api::{HttpError, NotServed, quarantine};
 use ax_model::{Code, CodedError, Generation};
-use ax_query_node_http::{HttpError, NotServed, quarantine};
 use axum::{
     Router,
     extract::Request,
@@ -91,7 +91,7 @@ impl OpenGenerations {
             return Err(CodedError::new(Code::NotReady, "the node is still loading its shards"));
         }
         let shards: Vec<_> = all.iter().map(|serving| serving.shards.clone()).collect();
-        match ax_query_node_search::shards::erase_old_segments(&shards).await {
+        match ax_search::shards::erase_old_segments(&shards).await {
             Ok(true) => Ok(()),
             Ok(false) => {
                 Err(CodedError::new(Code::NotReady, "a search is still using an old segment"))

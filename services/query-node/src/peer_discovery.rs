@@ -2,7 +2,7 @@
 
 use ax_cluster::{Member, Role, Table};
 use ax_model::Generation;
-use ax_query_node_search::peers::{GrpcLeaves, Peer, Peers};
+use ax_search::peers::{GrpcLeaves, Peer, Peers};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::watch;
 

@@ -3,13 +3,13 @@
 #![allow(clippy::unwrap_used, reason = "a test's support fails as a test does")]
 
 use anyhow::Context;
+use ax_auth::AdminToken;
 use ax_engine::{BuildOptions, Doc, SegmentBuilder};
 use ax_model::{
     BlobId, Content, DocKey, Epoch, FileKind, FileVersion, Generation, Offset, OffsetRange,
     RebuildNumber, RepoName, RepositoryInfo, ShardId, SkipReason, now_ms,
 };
 use ax_query_node::{Certificates, Deps, QueryConfig, QueryNode};
-use ax_query_node_auth::AdminToken;
 use ax_store::{Link, RebuildStart, ShardStore, Store, StoreConfig, segment_id};
 use axum::body::Body;
 use http::{Request, StatusCode};

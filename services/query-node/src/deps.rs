@@ -1,9 +1,9 @@
 //! The dependencies and certificates that the host process supplies.
 
+use ax_auth::AdminToken;
 use ax_cluster::Cluster;
-use ax_query_node_auth::AdminToken;
-use ax_query_node_http::{RenderMetrics, admin::Admin};
-use ax_query_node_search::root::History;
+use ax_http_api::{RenderMetrics, admin::Admin};
+use ax_search::root::History;
 use ax_store::Store;
 use ax_tls::{PeerCertificates, ServerCertificates};
 use axum::Router;

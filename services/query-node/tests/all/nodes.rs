@@ -4,7 +4,7 @@ use crate::support::*;
 use ax_model::Offset;
 use ax_proto::search::{SearchRequest, search_client::SearchClient, search_event::Event};
 use ax_query_node::{QueryConfig, QueryNode};
-use ax_query_node_search::{hedge::HedgeRule, peers::Peer, shards::ShardError};
+use ax_search::{hedge::HedgeRule, peers::Peer, shards::ShardError};
 use futures::StreamExt;
 use std::time::Duration;
 
@@ -302,7 +302,7 @@ async fn grpc_clients_get_the_same_answers() {
     assert!(matches!(events.last(), Some(Event::Summary(_))));
     let status = client.search(asking("(")).await.unwrap_err();
     assert_eq!(status.code(), tonic::Code::InvalidArgument);
-    let fault = ax_query_node_search::grpc_error::from_status(&status).unwrap();
+    let fault = ax_search::grpc_error::from_status(&status).unwrap();
     assert_eq!(fault.code, ax_model::Code::QuerySyntax);
 }
 

@@ -3,7 +3,7 @@
 use crate::support::*;
 use ax_model::BranchHead;
 use ax_query_node::QueryNode;
-use ax_query_node_search::peers::Peer;
+use ax_search::peers::Peer;
 
 const CODE: &str = "fn needle() {}\n";
 

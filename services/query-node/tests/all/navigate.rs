@@ -2,7 +2,7 @@
 
 use crate::support::*;
 use ax_query_node::QueryNode;
-use ax_query_node_search::peers::Peer;
+use ax_search::peers::Peer;
 use http::StatusCode;
 use serde_json::{Value, json};
 

@@ -17,6 +17,7 @@ mod twins;
 mod world;
 
 use crate::support::{self, Corpus, Got, eventually, get, send};
+use ax_auth::AdminToken;
 use ax_cluster::{Cluster, IngestProgress, Registration};
 use ax_coordination::{
     Expect,
@@ -24,7 +25,6 @@ use ax_coordination::{
 };
 use ax_proto::access::Grant;
 use ax_query_node::{Deps, QueryConfig, QueryNode};
-use ax_query_node_auth::AdminToken;
 use axum::{body::Body, extract::ConnectInfo};
 use http::{Request, request::Builder};
 use serde_json::Value;

@@ -9,11 +9,11 @@ use crate::{
     membership,
     serving::Shared,
 };
+use ax_auth::Gate;
+use ax_http_api::{Shutdown, Timeouts, readiness::Readiness, serve, storage::StorageMeter};
 use ax_model::{Code, CodedError, Generation};
 use ax_proto::search::{leaf_server::LeafServer, search_server::SearchServer};
-use ax_query_node_auth::Gate;
-use ax_query_node_http::{Shutdown, Timeouts, readiness::Readiness, serve, storage::StorageMeter};
-use ax_query_node_search::{
+use ax_search::{
     cluster_view::ClusterView,
     grpc_error::add_missing_fault,
     leaf::{Admission, Leaf},
@@ -150,7 +150,7 @@ impl QueryNode {
             (generations::watch(&config, &deps).await, CancellationToken::new());
         let view = cluster.as_ref().map(ClusterView::follow);
         if let Some((view, grace)) = view.clone().zip(config.ingest_grace) {
-            background.spawn(ax_query_node_search::source_freshness::follow(view, grace).boxed());
+            background.spawn(ax_search::source_freshness::follow(view, grace).boxed());
         }
         let gate = Gate::new(&config.access, deps.admin_token.clone(), view.as_ref())
             .map_err(StartError::Setting)?;

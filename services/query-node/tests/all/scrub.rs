@@ -2,7 +2,7 @@
 //! answers correctly, without a restart.
 
 use crate::support::*;
-use ax_query_node_search::scrub::ScrubRules;
+use ax_search::scrub::ScrubRules;
 use std::{
     fs::{self, OpenOptions},
     os::unix::fs::FileExt as _,

@@ -1,9 +1,9 @@
 //! The resolved configuration of a query node. This module reads no files or environment variables.
 
+use ax_auth::AccessSettings;
+use ax_http_api::{KeepAlive, storage::DataDirectory};
 use ax_plugins::Plugins;
-use ax_query_node_auth::AccessSettings;
-use ax_query_node_http::{KeepAlive, storage::DataDirectory};
-use ax_query_node_search::{
+use ax_search::{
     hedge::HedgeRule, placement::PlacementRules, query_log::QueryLogRules,
     result_cache::ResultRules, root::RequestLimits, scrub::ScrubRules,
 };

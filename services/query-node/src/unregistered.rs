@@ -5,7 +5,7 @@
 
 use ax_cluster::IngestCheckpoint;
 use ax_model::CodedError;
-use ax_query_node_search::{cluster_view::ClusterView, root::Root};
+use ax_search::{cluster_view::ClusterView, root::Root};
 use std::{sync::Arc, time::Duration};
 
 /// Initial and maximum interval between scans. Unregistered repositories appear soon after a

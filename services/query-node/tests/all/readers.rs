@@ -3,7 +3,7 @@
 use crate::support::*;
 use ax_proto::search::{LeafRequest, SearchOptions};
 use ax_query_node::QueryNode;
-use ax_query_node_search::leaf::{Admission, Leaf};
+use ax_search::leaf::{Admission, Leaf};
 use std::{net::SocketAddr, time::Duration};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -15,9 +15,7 @@ const LINES: usize = 4_000;
 const NEVER: Duration = Duration::from_secs(3600);
 
 /// A node whose answer to `hay` has eight megabytes in each of two shards.
-async fn large(
-    change: impl FnOnce(&mut ax_query_node_search::root::RequestLimits),
-) -> (Corpus, QueryNode) {
+async fn large(change: impl FnOnce(&mut ax_search::root::RequestLimits)) -> (Corpus, QueryNode) {
     let corpus = Corpus::new();
     let text = format!("hay {}\n", "x".repeat(2_000)).repeat(LINES);
     corpus.write(0, &[("r", "a.txt", &text), ("r", "b.txt", "needle\n")]).await;

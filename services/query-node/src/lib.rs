@@ -8,11 +8,11 @@
 //! membership and the open generations. The main type is [`QueryNode`]. The other parts are
 //! separate crates:
 //!
-//! - `ax-query-node-search`: search, shards and caches
-//! - `ax-query-node-auth`: authentication, rate limits and the audit log
-//! - `ax-query-node-http`: the HTTP API
-//! - `ax-query-node-mcp`: the MCP tools
-//! - `ax-query-node-web`: the web UI
+//! - `ax-search`: search, shards and caches
+//! - `ax-auth`: authentication, rate limits and the audit log
+//! - `ax-http-api`: the HTTP API
+//! - `ax-mcp`: the MCP tools
+//! - `ax-web`: the web UI
 
 pub mod config;
 mod courier;

@@ -6,11 +6,11 @@ use super::{
     world::{Dice, HOST, Past, Reader, Repo, World, site_of},
 };
 use crate::support::{eventually, text};
+use ax_auth::CodeHostSection;
 use ax_cluster::Member;
 use ax_proto::access::{ApiKey, HostAccount, Person};
 use ax_query_node::{Deps, QueryNode};
-use ax_query_node_auth::CodeHostSection;
-use ax_query_node_search::hedge::HedgeRule;
+use ax_search::hedge::HedgeRule;
 use rand::SeedableRng as _;
 use regex::Regex;
 use serde_json::{Value, json};

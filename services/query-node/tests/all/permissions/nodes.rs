@@ -6,7 +6,7 @@ use ax_proto::search::{
     FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateResponse,
     SearchRequest, leaf_client::LeafClient, search_client::SearchClient,
 };
-use ax_query_node_search::{
+use ax_search::{
     grpc_error::LeafError,
     leaf::Leaf,
     peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},

@@ -1,14 +1,14 @@
 //! The per-generation state of a query node: shards, placement, leaf, root and routes.
 
 use crate::{Deps, QueryConfig, peer_discovery};
+use ax_auth::Gate;
 use ax_cluster::GenerationWatch;
-use ax_model::Sharding;
-use ax_query_node_auth::Gate;
-use ax_query_node_http::{
+use ax_http_api::{
     HttpState, metrics_router, quarantine::QuarantineCache, readiness::Readiness, router,
     status_report::Status, storage::StorageMeter,
 };
-use ax_query_node_search::{
+use ax_model::Sharding;
+use ax_search::{
     cluster_view::ClusterView,
     leaf::{Admission, Leaf},
     peers::{GrpcLeaves, Peers, RemoteLeaves},
@@ -136,11 +136,11 @@ impl Shared {
             admin: deps.admin.clone(),
             gate: self.gate.clone(),
             render_metrics: deps.render_metrics.clone(),
-            error_page: ax_query_node_web::error_page,
-            tools: &ax_query_node_mcp::ReadOnlyTools,
+            error_page: ax_web::error_page,
+            tools: &ax_mcp::ReadOnlyTools,
         };
-        let fronts = ax_query_node_web::routes(self.gate.base_path())
-            .merge(ax_query_node_mcp::routes(state.clone(), &self.config.mcp_origins));
+        let fronts = ax_web::routes(self.gate.base_path())
+            .merge(ax_mcp::routes(state.clone(), &self.config.mcp_origins));
         (router(state.clone(), fronts, deps.operations.clone()), metrics_router(state))
     }
 
@@ -158,7 +158,7 @@ impl Shared {
         let rules = RefreshRules { generation, poll, stale_after, idle };
         let mut tasks = JoinSet::new();
         if let Some(view) = cluster.clone().filter(|_| self.config.ingest_grace.is_some()) {
-            let root = root.with_visibility(ax_query_node_search::root::Visibility::everything());
+            let root = root.with_visibility(ax_search::root::Visibility::everything());
             tasks.spawn(crate::unregistered::watch(root, view).boxed());
         }
         let refresher = ShardRefresher::new(shards.clone(), peers.clone(), cluster, rules);

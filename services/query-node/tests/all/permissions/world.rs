@@ -439,7 +439,7 @@ async fn upload_scip(site: &Site, repo: &Repo) {
 pub struct Past(pub Vec<String>);
 
 #[async_trait::async_trait]
-impl ax_query_node_search::root::History for Past {
+impl ax_search::root::History for Past {
     async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
         let commit =
             Commit { id: "01d".into(), subject: request.repo.clone(), ..Default::default() };

@@ -1,10 +1,10 @@
 //! The `Search` service: the gRPC equivalent of the HTTP search API.
 
 use crate::{generations::OpenGenerations, leaf_service::grpc_span};
+use ax_auth::{AuditEntry, Gate};
 use ax_model::Code;
 use ax_proto::search::{SearchEvent, SearchRequest, SearchResponse, search_server};
-use ax_query_node_auth::{AuditEntry, Gate};
-use ax_query_node_search::{grpc_error::to_status, response_budget::Reader, root::Root};
+use ax_search::{grpc_error::to_status, response_budget::Reader, root::Root};
 use futures::{Stream, StreamExt};
 use std::{pin::Pin, sync::Arc};
 use tonic::{Request, Response, Status};

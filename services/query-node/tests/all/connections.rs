@@ -2,9 +2,9 @@
 //! when they end.
 
 use crate::support::*;
+use ax_http_api::KeepAlive;
 use ax_proto::search::{SearchOptions, SearchRequest, search_client::SearchClient};
 use ax_query_node::QueryNode;
-use ax_query_node_http::KeepAlive;
 use std::time::Duration;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},

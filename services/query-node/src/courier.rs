@@ -2,10 +2,10 @@
 
 use crate::generations::OpenGenerations;
 use async_trait::async_trait;
+use ax_auth::Gate;
 use ax_cluster::monitors::{Event, Monitor, Target};
 use ax_model::CodedError;
 use ax_monitors::{Courier, MonitorSettings, Notice, Sender};
-use ax_query_node_auth::Gate;
 use std::{sync::Arc, time::Duration};
 
 /// How long to wait for the matching lines, before an event is sent without them.
