@@ -33,7 +33,7 @@ endif
 PLANTED := tests/planted/build.sh $(if $(RELEASE),--release) && $(TARGET)/planted/simulate
 
 .DEFAULT_GOAL := help
-.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint clippy lint-files reference docs deny installable deployable guides test-plugins packaging-tools image package reproducible test-kubernetes test-alerts test-terraform test-rights test-integrations watch watch-down pictures lighthouse bench bench-server bench-scale bench-navigation bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint clippy lint-files reference docs deny installable deployable guides test-plugins packaging-tools image package reproducible test-kubernetes test-alerts test-terraform test-rights test-integrations watch watch-down pictures lighthouse bench loadtest cluster cluster-down cluster-status clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -167,25 +167,9 @@ pictures: build ## Take the web UI screenshots for the README
 lighthouse: build ## Score the main pages with Lighthouse, and time their first paint
 	AX_BIN=$(AX) tests/browser/run.sh lighthouse
 
-bench: ## Benchmark the engine against ripgrep on the Linux 6.1 source: build, index size, memory, latency
-	@tests/servers/install.sh build tools
-	tests/bench/bench.sh
-
-bench-server: dist ## Benchmark a full server over HTTP on the Linux 6.1 source; writes reports to bench/
-	@tests/servers/install.sh tools
-	tests/bench/server.sh
-
-bench-scale: $(if $(AX_BIN),,dist) ## Benchmark 10 GB of source in 10,000 repositories (takes hours): ARGS=--help lists the options
+bench: $(if $(BENCH),$(if $(AX_BIN),,dist)) ## Run a benchmark: BENCH=scale ARGS=--help. Without BENCH, list the benchmarks
 	@tests/servers/install.sh tools >&2
-	@tests/bench/scale.py $(or $(AX_BIN),$(DIST)) $(ARGS)
-
-bench-navigation: $(if $(AX_BIN),,dist) ## Score definitions and references against compilers: ARGS=--help lists the options
-	@tests/bench/navigation.py accuracy $(or $(AX_BIN),$(DIST)) $(ARGS)
-
-bench-quorum: ## Measure quorum failover time when the leader is killed, paused or partitioned: FAULTS=200
-	@tests/servers/install.sh build
-	cargo build --workspace --example quorum_failover
-	$${CARGO_TARGET_DIR:-target}/debug/examples/quorum_failover $(FAULTS)
+	@tests/bench/bench.py $(if $(BENCH),$(BENCH) $(or $(AX_BIN),$(DIST)) $(ARGS),--help)
 
 loadtest: build ## Load-test a running server: SCENARIO=smoke|load|stress|spike|breakpoint|failover|soak SERVER=URL
 	AX_BIN=$(abspath $(AX)) loadtests/run.sh $(SCENARIO) $(SERVER)

@@ -1,1 +1,1 @@
-"""The parts of navigation.py, which scores code navigation against compilers."""
+"""The projects, compilers and scores of the `navigation` benchmark."""

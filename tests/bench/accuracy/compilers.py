@@ -7,8 +7,8 @@ import sys
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from scaling.console import say
-from scaling.processes import run
+from harness.console import say
+from harness.processes import run
 
 from . import indexes, libclang, python_bindings, truth
 from .projects import DOWNLOADERS, Project, maven_jar, pip

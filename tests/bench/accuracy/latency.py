@@ -2,14 +2,13 @@
 
 import random
 import re
-import urllib.parse
 from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
-from scaling.api import Api
-from scaling.console import BenchmarkError, Progress, say
-from scaling.searches import percentiles
+from harness.api import Api
+from harness.console import BenchmarkError, Progress, say
+from harness.report import percentiles
 
 from .truth import Position
 
@@ -36,7 +35,7 @@ class Client:
         """Returns an empty object if the request fails."""
         query = {"repo": self.repo, "path": position.path, "line": position.line, "col": position.column, **parameters}
         try:
-            body = self.api.call(f"{route}?{urllib.parse.urlencode(query)}")
+            body = self.api.call(route, **query)
         except BenchmarkError as error:
             if not self.failures[route]:
                 say(f"warning: {error}")
@@ -46,8 +45,7 @@ class Client:
         return body
 
     def figures(self, route: str) -> dict[str, float]:
-        timings = percentiles(route, self.seconds[route]) if self.seconds[route] else {}
-        figures = {name.removeprefix(f"{route}, "): float(value) for name, value in timings.items()}
+        figures = percentiles("time", self.seconds[route]) if self.seconds[route] else {}
         return figures | {"failed requests": len(self.failures[route])}
 
 
@@ -76,7 +74,7 @@ def measure(api: Api, repo: str, sample: list[Position]) -> dict[str, dict[str, 
         num_partial[route] += client.get(route, position).get("summary", {}).get("partial", False)
         progress.update(f"{number:,} of {len(sample):,} requests")
     if not client.seconds:
-        raise BenchmarkError("every request failed\nhint: check --port, --repo and AX_TOKEN")
+        raise BenchmarkError("every request failed")
     return {
         route: {"responses": len(client.seconds[route]), "partial": num_partial[route], **client.figures(route)}
         for route in ROUTES

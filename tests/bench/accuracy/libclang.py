@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from scaling.console import BenchmarkError
+from harness.console import BenchmarkError
 
 from .truth import Mention, Position
 

@@ -9,9 +9,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from scaling import debian
-from scaling.console import BenchmarkError
-from scaling.processes import run
+from harness import debian
+from harness.console import BenchmarkError
+from harness.processes import run
 
 MAVEN_CENTRAL = "https://repo.maven.apache.org/maven2"
 

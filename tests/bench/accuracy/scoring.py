@@ -1,15 +1,15 @@
-"""Compares a server's responses with the compiler's answers. navigation.py states the rules."""
+"""Compares a server's responses with the compiler's answers. commands/navigation.py states the rules."""
 
 import random
 from collections import defaultdict
 from typing import Any
 
-from scaling.api import Api
+from harness.api import Api
+from harness.report import Figures
 
 from . import truth
 from .compilers import Build
 from .latency import Client
-from .report import Scores
 from .truth import Occurrence, Position
 
 # The highest values that the API accepts.
@@ -22,7 +22,11 @@ def describe(position: Position) -> str:
 
 class Scorer:
     def __init__(self, build: Build, api: Api) -> None:
-        self.client, self.scores = Client(api, build.project.name), Scores(build.project.name)
+        self.client = Client(api, build.project.name)
+        # The numerator and the denominator of each score.
+        self.parts: Figures = defaultdict(int)
+        self.wholes: Figures = defaultdict(int)
+        self.misses: dict[str, list[str]] = defaultdict(list)
         rows = truth.read(build.truth)
         self.at = {row.position: row for row in rows}
         self.uses = [row for row in rows if not row.definition]
@@ -35,7 +39,7 @@ class Scorer:
             elif not row.local:
                 self.non_locals_named[row.name].add(row.symbol)
 
-    def score(self, sample_size: int, seed: int, num_misses: int) -> Scores:
+    def score(self, sample_size: int, seed: int) -> Figures:
         def sample(external: bool, size: int) -> list[Occurrence]:
             uses = [use for use in self.uses if use.external == external]
             random.Random(seed).shuffle(uses)
@@ -47,9 +51,11 @@ class Scorer:
             self.external(use)
         for use in sample(False, sample_size // 5):
             self.references(use)
-        self.scores.requests = {route: self.client.figures(route) for route in ("definitions", "references")}
-        self.scores.misses = {kind: misses[:num_misses] for kind, misses in self.scores.misses.items() if num_misses}
-        return self.scores
+        return {name: 100 * self.parts[name] / whole for name, whole in self.wholes.items() if whole}
+
+    def add(self, name: str, part: float, whole: int) -> None:
+        self.parts[name] += part
+        self.wholes[name] += whole
 
     def position(self, file: Any, place: Any) -> Position:
         """A path in another repository starts with that repository's name, so it equals no path of the project."""
@@ -57,7 +63,7 @@ class Scorer:
         return Position(prefix + file["path"], place["line"], place["col"])
 
     def miss(self, kind: str, use: Occurrence, detail: str) -> None:
-        self.scores.misses.setdefault(kind, []).append(f"`{use.name}` at {describe(use.position)}: {detail}")
+        self.misses[kind].append(f"`{use.name}` at {describe(use.position)}: {detail}")
 
     def definitions(self, use: Occurrence) -> list[Position]:
         return [self.position(one, one) for one in self.client.get("definitions", use.position).get("definitions", [])]
@@ -72,7 +78,7 @@ class Scorer:
             "ambiguous uses, without locals": not use.local and len(self.non_locals_named[use.name]) > 1,
         }
         for group, applies in groups.items():
-            self.scores.add(f"first definition right, {group}", is_right and applies, applies)
+            self.add(f"first definition right, {group}", is_right and applies, applies)
         if not is_right:
             found = describe(first[0]) if first else "nothing"
             self.miss("definitions", use, f"expected {describe(use.accepted[0])}, got {found}")
@@ -84,8 +90,8 @@ class Scorer:
         namesakes = [found for found in self.definitions(use) if found != imported]
         is_right = not namesakes and len(self.client.failures["definitions"]) == num_failures
         has_namesake = use.name in self.defined_names
-        self.scores.add("no namesake offered, uses of libraries", is_right, 1)
-        self.scores.add("no namesake offered, if the project has one", is_right and has_namesake, has_namesake)
+        self.add("no namesake offered, uses of libraries", is_right, 1)
+        self.add("no namesake offered, if the project has one", is_right and has_namesake, has_namesake)
         if namesakes:
             self.miss("libraries", use, f"got {describe(namesakes[0])}")
 
@@ -111,10 +117,10 @@ class Scorer:
         for suffix, applies in (("", True), (", without locals", not use.local)):
             for name, (part, whole) in ratios.items():
                 counts = applies and whole > 0
-                self.scores.add(f"{level} references, {name}{suffix}", part / whole if counts else 0, counts)
+                self.add(f"{level} references, {name}{suffix}", part / whole if counts else 0, counts)
         for name, (part, whole) in ratios.items():
-            self.scores.add(f"{level} references, pooled {name}", part, whole)
-        self.scores.add(f"{level} references, unjudged", len(found - judged), len(found))
+            self.add(f"{level} references, pooled {name}", part, whole)
+        self.add(f"{level} references, unjudged", len(found - judged), len(found))
         details = [
             f"{len(positions)} {label}, such as {describe(min(positions))}"
             for label, positions in (("wrong", wrong), (f"of {len(expected)} missing", missing))

@@ -1,1 +1,1 @@
-"""The modules of tests/bench/scale.py."""
+"""The corpus and the measurements of the `scale` benchmark."""

@@ -8,9 +8,11 @@ import statistics
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from . import bare_git, ripgrep
-from .console import BenchmarkError, Progress, format_bytes, say
-from .debian import SUITE, Archive
+from harness import bare_git
+from harness.console import BenchmarkError, Progress, format_bytes, say
+from harness.debian import SUITE, Archive
+
+from . import ripgrep
 from .split import File, split, text_files
 
 # Increase this number when a change to the code makes cached corpora obsolete.

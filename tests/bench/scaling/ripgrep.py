@@ -7,10 +7,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-import zoekt
-
-from .api import Api
-from .console import BenchmarkError
+from harness.api import MAX_LINES, Api
+from harness.console import BenchmarkError
 
 # These regexes have the same meaning for ax and ripgrep. Changing the list invalidates the cached corpus.
 PATTERNS = [
@@ -63,7 +61,7 @@ def record(tree: Path, pattern: str, repository_by_path: Mapping[str, str]) -> d
 
 
 def compare(api: Api, pattern: str, expected: Mapping[str, Matches]) -> str | None:
-    """Describes the difference from ripgrep, if any. Beyond zoekt.MAX_LINES lines, only the counts are compared."""
+    """Describes the difference from ripgrep, if any. Beyond MAX_LINES lines, only the counts are compared."""
     query = f"case:yes content:/{pattern}/"
     summary = api.search(query, "counting")["summary"]
     num_files = sum(matches.num_files for matches in expected.values())
@@ -74,7 +72,7 @@ def compare(api: Api, pattern: str, expected: Mapping[str, Matches]) -> str | No
             f"ax counts {summary['num_lines']:,} lines in {summary['num_files']:,} files, "
             f"and ripgrep counts {num_lines:,} in {num_files:,}"
         )
-    if num_lines <= zoekt.MAX_LINES:
+    if num_lines <= MAX_LINES:
         files = api.search(query, "every-line")["files"]
         found = summarise((file["repo"], file["path"], [line["number"] for line in file["lines"]]) for file in files)
         if names := sorted(name for name in {*found, *expected} if found.get(name) != expected.get(name)):

@@ -6,7 +6,7 @@ import random
 from dataclasses import dataclass
 from pathlib import Path
 
-from .console import Progress, format_bytes
+from harness.console import Progress, format_bytes
 
 # The default of ingest.max_file_bytes.
 MAX_FILE_BYTES = 64 << 20

@@ -4,6 +4,9 @@ import math
 from dataclasses import dataclass
 from pathlib import Path
 
+from harness.api import Api
+from harness.console import BenchmarkError
+
 from .corpus import Corpus, Repository
 from .ripgrep import Matches
 
@@ -31,6 +34,17 @@ class Stage:
     @property
     def num_files(self) -> int:
         return sum(registration.repository.num_files for registration in self.registrations)
+
+    @property
+    def added_sources(self) -> dict[str, Path]:
+        return {registration.name: registration.source for registration in self.added}
+
+    def is_searchable(self, api: Api) -> bool:
+        try:
+            return api.count_files("repo:/^(readable|other)/") == self.num_files
+        except BenchmarkError:
+            # Results can be partial while a shard is behind.
+            return False
 
     def text_bytes(self, prefix: str = "") -> int:
         return sum(entry.repository.text_bytes for entry in self.registrations if entry.name.startswith(prefix))

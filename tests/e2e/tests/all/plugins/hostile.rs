@@ -5,22 +5,9 @@ use ax_e2e::{Api, probe::Probe};
 use ax_plugins::World;
 use reqwest::Method;
 use serde_json::json;
-use std::time::{Duration, Instant};
 
 /// The first calls no plugin; the second goes through the rankers.
 const QUERIES: [&str; 2] = ["needle sort:path", "needle"];
-
-/// For each query, the time that 99 % of so many searches stay within.
-async fn p99(api: &Api, num: usize) -> [Duration; 2] {
-    let mut times = [Vec::new(), Vec::new()];
-    for turn in (0..2).cycle().take(2 * num) {
-        let began = Instant::now();
-        let answer = api.search(QUERIES[turn], &[("cache", "false")]).await.unwrap();
-        times[turn].push(began.elapsed());
-        assert_eq!(answer["files"].as_array().unwrap().len(), 50);
-    }
-    times.map(|mut times| *times.select_nth_unstable(num * 99 / 100).1)
-}
 
 /// Calls each command once, and checks that it fails.
 async fn run_each(api: &Api, commands: &[&str], statuses: &[u16]) {
@@ -111,26 +98,4 @@ async fn fifty_hostile_plugins_fail_no_search() {
     shop.server.no_panics().unwrap();
     let log = shop.server.log().unwrap();
     assert!(log.lines().filter(|line| line.contains("floods-the-log")).count() < 1000);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "benchmark: prints search latencies"]
-async fn benchmark_searches_during_hostile_calls() {
-    let num = std::env::var_os("AX_SEARCHES")
-        .map_or(1000, |text| text.to_str().unwrap().parse().unwrap());
-    let (_shop, ann) = shop_with_300_files().await;
-    let api = &ann.api;
-    let alone = p99(api, num).await;
-    let without = during_commands(api, &["none"], &[404], p99(api, num)).await;
-    let commands = install_all(&ann).await;
-    run_each(api, &commands, &[502, 503]).await;
-    let first = during_commands(api, &commands, &[502, 503], p99(api, num)).await;
-    let then = during_commands(api, &commands, &[502, 503], p99(api, num)).await;
-    for (turn, query) in QUERIES.iter().enumerate() {
-        let [alone, without, first, then] = [alone, without, first, then].map(|times| times[turn]);
-        println!(
-            "p99 of `{query}`: {alone:.2?} alone; while a client calls commands, {without:.2?} without \
-             plugins, {first:.2?} with them, then {then:.2?}"
-        );
-    }
 }

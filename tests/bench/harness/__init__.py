@@ -1,0 +1,1 @@
+"""Starts servers, sends requests and prints reports for all benchmarks."""
