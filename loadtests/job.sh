@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Runs a scenario of this folder as a Job beside a release of the chart, in kubectl's namespace. Needs helm, kubectl and jq.
+# Runs a scenario as a Kubernetes Job against a Helm release, in kubectl's namespace. Needs helm, kubectl and jq.
 #   loadtests/job.sh SCENARIO RELEASE [SETTING…]      as in loadtests/job.sh soak automatosx load.duration=20m
-# Exit status: 0 kept, 1 not kept, 2 the clients fell behind, or an error. The Job goes on if this script is ended.
+# Exit status: 0 thresholds met, 1 thresholds missed, 2 the clients fell behind, or an error. The Job keeps running if
+# you interrupt this script.
 set -euo pipefail
 trap 'exit 2' ERR
 cd "$(dirname "$0")"
@@ -9,7 +10,7 @@ scenario=${1:?a scenario: smoke, load, stress, spike, breakpoint, soak or failov
 shift 2
 name=$release-loadtest
 
-# The pod of `helm test` knows the release's image, address and authority, and its labels pass the network policies.
+# The `helm test` pod has the release's image, address and CA, and the network policies allow its labels.
 job=$(helm get hooks "$release" | kubectl create --dry-run=client -o json -f - | jq -es --arg name "$name" --arg file "$scenario.toml" '
   .[] | select(.kind == "Pod" and .metadata.labels["app.kubernetes.io/component"] == "test")
   | .spec.volumes += [{name: "loadtests", configMap: {name: $name}}]

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Runs a scenario of this folder against a server that runs, writes a report, and fails when a threshold is not kept.
+# Runs a scenario against a running server, writes a report, and fails if a threshold is missed.
 #   loadtests/run.sh SCENARIO URL [SETTING…]      as in loadtests/run.sh soak http://127.0.0.1:7080 load.duration=20m
 # After 20 s, `failover` runs the command in FAULT, or else kills a query node of `make cluster`.
-# Exit status: 0 kept, 1 not kept, 2 the clients fell behind, or an error.
+# Exit status: 0 thresholds met, 1 thresholds missed, 2 the clients fell behind, or an error.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scenario=${1:?a scenario: smoke, load, stress, spike, breakpoint, soak or failover} server=${2:?the URL of a server}
@@ -17,7 +17,7 @@ die() { echo "run.sh: $*" >&2; exit 2; }
 # `port_of NAME` is empty unless that process of `make cluster` runs.
 port_of() { cluster status | awk -v name="$1" '$1 == name && $2 != "down" {print $3}'; }
 
-# The cluster of `make cluster` loses a query node, and gets it back.
+# Kill a query node of `make cluster`, and restart it afterwards.
 fail_over() {
   sleep 20
   cluster kill query-2 || return
@@ -39,7 +39,7 @@ if [ "$scenario" = failover ]; then
     fail_over &
   fi
   fault=$!
-  # The node comes back, whatever ends this.
+  # Restart the node however this script exits.
   trap 'jobs -rp | xargs -r kill; [ -n "${FAULT:-}" ] || cluster start query-2' EXIT
 fi
 rm -f "$out/$scenario".{json,html}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks lints and types of all that is not Rust: shell, Python, and the scripts of the page.
+# Lints and type-checks the shell scripts, the Python code and the web UI's JavaScript.
 set -euo pipefail
 source "$(dirname "$0")/servers/common.sh"
 cd "$(dirname "$0")/.."

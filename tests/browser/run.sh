@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The search page in a real Chromium. AX_BIN names the `ax` that serves it.
+# Tests the web UI in Chromium. AX_BIN is the `ax` binary that serves it.
 #   run.sh test        the tests
 #   run.sh lint        types and lints of the scripts
 #   run.sh site DIR    links and accessibility of the static manual that `make docs` built

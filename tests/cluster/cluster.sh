@@ -5,8 +5,8 @@
 #   cluster.sh up | down | status
 #   cluster.sh kill NAME | stop NAME | start NAME | pause NAME | resume NAME
 #
-# Everything lives in one folder, ${AX_CLUSTER:-.cluster}: a log and a pid per process, data, configs.
-# Ports follow ${AX_CLUSTER_PORT:-7080}: the front is that port itself, the others come after 10000 more.
+# Logs, process IDs, data and configuration are in ${AX_CLUSTER:-.cluster}.
+# HAProxy listens on ${AX_CLUSTER_PORT:-7080}. The other ports start 10000 above it.
 set -euo pipefail
 PATH=$PATH:/usr/sbin # Debian installs HAProxy there.
 here=$(cd "$(dirname "$0")" && pwd)
@@ -40,7 +40,7 @@ port_of() {
   esac
 }
 
-# One configuration for every role; what differs per process comes by AX_ variables.
+# All roles share one configuration file. AX_ variables supply the settings of each process.
 write_config() {
   cat >"$home/ax.toml" <<TOML
 [cluster]
@@ -62,7 +62,7 @@ access_key = "$key"
 secret_key = "$secret"
 
 [query]
-drain_ms = 2000   # the front below notices within 1 s
+drain_ms = 2000   # HAProxy notices a draining node within 1 s.
 TOML
   cat >"$home/haproxy.cfg" <<CFG
 global
@@ -130,7 +130,7 @@ await() {
 tcp() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 http() { curl -fsS -m 2 -o /dev/null "http://127.0.0.1:$1$2"; }
 
-# A server of somebody else on one of our ports would pass for ours until it fails in some odd way.
+# An unrelated server on one of these ports would pass the readiness check, and cause confusing failures later.
 ports_are_free() {
   local name port
   for name in "${names[@]}"; do

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Half an hour in which a cluster as of `make cluster` loses the data of each dependency once, while somebody pushes each
-# second and 20 searches a second go on. Prints a table; fails when a commit is lost, an answer is short without saying so,
-# or `ax status` is not well at the end. The cluster is one of its own, beside any other; its folder stays after a failure.
+# Destroys the data of each dependency of a temporary cluster once, during half an hour with one push and 20 searches
+# per second. Fails if a commit is lost, an incomplete response is not marked as partial, or the cluster is unhealthy at
+# the end. Prints a table, and keeps the cluster's directory after a failure.
 #
 #   drill.sh [MINUTES]
 set -euo pipefail

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Causes faults in a cluster of real processes, and checks every answer: docs/guides/drills.md. Needs root. It all happens in
-# new namespaces for network, mounts and processes, so no packet leaves and nothing outlives the run. Logs and
-# repositories stay after a failure.
+# Injects faults into a cluster of real processes, and checks every response; see docs/guides/drills.md. Needs root. It
+# uses new network, mount and PID namespaces, so no packet leaves and no process outlives the run. Logs and repositories
+# are kept after a failure.
 #
 #   AX_BIN=target/release/ax faults.sh [FAULTS [SEED]]
 set -euo pipefail
@@ -17,7 +17,7 @@ cargo build --workspace --example drill
 folder=$(mktemp -d -t ax-faults.XXXXXX)
 echo "logs are in $folder/logs" >&2
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
-# timeout becomes the first process of the namespace: it passes Ctrl-C on, and with its end the kernel kills all others.
+# `timeout` is PID 1 of the namespace. It forwards Ctrl-C, and the kernel kills all other processes when it exits.
 # shellcheck disable=SC2016 # the inner shell expands it
 TMPDIR=$folder PATH=$PATH:/usr/sbin:/sbin unshare --net --mount --pid --mount-proc --kill-child \
   sh -c 'mount -t tmpfs run /run && exec "$@"' sh \

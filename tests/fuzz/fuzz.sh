@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# Fuzzes every target for so many seconds, two at a time, from its kept corpus. What crashes a target is
-# left in a folder that the last lines name; put it into the corpus once it is mended.
+# Fuzzes each target for SECONDS, two at a time, starting from its committed corpus. The output ends with the directory
+# of any crashing inputs. Add them to the corpus after you fix the bug.
 #   tests/fuzz/fuzz.sh SECONDS [TARGET...]
-# With CI=true runs begin from the kept corpus alone and draw from one seed, so that what fails for one
-# person fails for the next.
+# With CI=true, a run uses only the committed corpus and a fixed seed, so that failures are reproducible.
 set -euo pipefail
 cd "$(dirname "$0")"
 seconds=${1:-60}
@@ -15,8 +14,8 @@ work=$cache/fuzz
 mkdir -p "$work"
 host=$(rustc -vV | sed -n 's/^host: //p')
 
-# What `cargo fuzz` asks of the compiler without a sanitizer; it needs no nightly one. With --target, build
-# scripts and macros are left as they are.
+# These are the flags of `cargo fuzz` without a sanitizer, which work on stable Rust. With --target, build scripts and
+# macros are not instrumented.
 flags=(
     --cfg fuzzing
     -Cpasses=sancov-module
@@ -29,8 +28,8 @@ flags=(
 export RUSTFLAGS="${flags[*]}" CARGO_TARGET_DIR=$work/target CARGO_INCREMENTAL=0
 cargo build --locked --bins --target "$host"
 
-# What was found before in this cache goes on from there; the kept corpus is only read.
-seed=0 found=$work # a seed of 0 is a new one
+# Continue from the inputs that earlier runs have cached. The committed corpus is not modified.
+seed=0 found=$work # 0 selects a random seed.
 if [[ ${CI:-} == true ]]; then
     seed=1 found=$(mktemp -d)
     trap 'rm -rf "$found"' EXIT

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Checks the container image that services/ax/package/image.sh makes of a binary, and starts it as a cluster would: as
-# its own user, on a root file system that cannot be written.
+# Checks the container image that services/ax/package/image.sh builds, and starts it as Kubernetes would: as its own
+# user, with a read-only root file system.
 #
 #   image.sh [AX]     AX defaults to the variable AX
 #
-# Needs no root and no engine. Without user namespaces it is not started, and says so.
+# Needs neither root nor a container engine. Without user namespaces, it reports that the start was skipped.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 ax=$(realpath "${1:-${AX:-target/dist/ax}}")
@@ -16,7 +16,7 @@ trap 'rm -rf "$work"' EXIT
 fail() { echo "image.sh: $*" >&2; exit 1; }
 same() { [ "$2" = "$3" ] || fail "$1 is $2, not $3"; }
 
-# With a small program, for speed.
+# Use a small binary, for speed.
 services/ax/package/image.sh "$(type -P true)" "$work/first" >/dev/null
 (umask 077 && TZ=Asia/Tokyo services/ax/package/image.sh "$(type -P true)" "$work/second" >/dev/null)
 diff -r "$work/first" "$work/second" || fail "two builds differ"
@@ -50,7 +50,7 @@ fi
 digest=$(services/ax/package/image.sh "$ax" "$work/image")
 
 mkdir "$work/root"
-# Checks what the image says about itself, and prints the bytes that it has packed.
+# Checks the image's metadata, and prints its compressed size.
 size=$(python3 - "$work"/image/*.image.tar "$digest" "$(git rev-parse HEAD)" "$work/root" <<'PYTHON'
 import json, sys, tarfile
 
@@ -73,7 +73,7 @@ for component in pkg:cargo/tokio@ 'pkg:deb/.*/libc6@'; do
   grep -q "$component" "$work"/image/*.cdx.json || fail "the SBOM lacks $component"
 done
 
-# Runs in a network of its own.
+# Runs in a private network namespace.
 # shellcheck disable=SC2016 # its variables are its own
 start='
   set -euo pipefail

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks the packages that services/ax/package/package.sh makes of any program: whether two builds are alike, what the
-# Debian package keeps over updates, and its unit, where there is systemd. Then packages AX, and runs both copies.
+# Checks that services/ax/package/package.sh is reproducible, which files survive an upgrade of the Debian package, and
+# the systemd unit if systemd is installed. Then packages AX, and runs both copies.
 #
 #   package.sh AX
 set -euo pipefail
@@ -10,7 +10,7 @@ tests/servers/install.sh package
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 fail() { echo "package.sh: $*" >&2; exit 1; }
-program=$(type -P true) # a small one, for speed
+program=$(type -P true) # Use a small binary, for speed.
 
 services/ax/package/package.sh "$program" "$work/first"
 (umask 077 && TZ=Asia/Tokyo services/ax/package/package.sh "$program" "$work/second")
@@ -24,11 +24,11 @@ grep -q '^Depends: libc6 (>= .*, adduser, ca-certificates$' "$work/root/DEBIAN/c
 
 unit='ax@.service'
 if command -v systemd-analyze >/dev/null; then
-  # It says what is misspelt, and succeeds.
+  # The command reports misspelt settings, but still exits with 0.
   complaints=$(systemd-analyze verify --root="$work/root" --recursive-errors=no \
     "/usr/lib/systemd/system/$unit" 2>&1) || true
   [ -z "$complaints" ] || fail "$complaints"
-  # From 0, all is forbidden, to 100.
+  # The exposure score ranges from 0, fully restricted, to 100.
   systemd-analyze security --offline=yes --threshold=20 "$work/root/usr/lib/systemd/system/$unit" >"$work/exposure" ||
     fail "$(grep '✗' "$work/exposure")"
   echo "packages: $unit verified"

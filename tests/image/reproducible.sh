@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Compiles the last commit twice, with all dependencies, and fails unless image and packages are the same, byte for byte.
-# Both builds use one folder, since the program has the paths of generated code in the messages of its panics.
+# Both builds use the same directory, because panic messages contain the paths of generated code.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 commit=$(git rev-parse HEAD) work=$(mktemp -d)

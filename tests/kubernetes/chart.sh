@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks the Helm chart without a cluster, in seconds: lint, unit tests, its README, and what it renders to against the
-# schemas of three versions of Kubernetes. What needs a tool that is not there is skipped, and says so.
+# Checks the Helm chart without a cluster: lints, unit tests, its README, and the rendered manifests against the schemas
+# of three Kubernetes versions. A check whose tool is missing is reported as skipped.
 set -euo pipefail
 source "$(dirname "$0")/tools.sh"
 "$here/install.sh"
@@ -13,12 +13,12 @@ ax=${AX_BIN:-$({ find "$builds" -maxdepth 2 -name ax -type f -printf '%T@ %p\n' 
 # What to render: the defaults, every example, and everything switched on in both modes.
 cases=("" "$chart/examples/trial.yaml" "$chart/examples/cluster.yaml" "$here/values/standalone.yaml" "$here/values/cluster.yaml"
   "$chart/examples/quorum.yaml" "$chart/examples/proxy.yaml" "$here/values/edge.yaml")
-# Kinds that Kubernetes itself does not have, and so no schema of.
+# Custom resources, for which Kubernetes has no schema.
 foreign=ServiceMonitor,PrometheusRule,ScaledObject,HTTPRoute,BackendTLSPolicy
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 
-# `needs TOOL...` is false, and says what is left out, when one of them is missing.
+# `needs TOOL...` reports a skipped check and returns false if a tool is missing.
 needs() {
   local tool
   for tool in "$@"; do
@@ -50,7 +50,7 @@ manifests() {
   done
 }
 
-# The schema has the settings that the manual has, and ax takes the file that the chart makes of them.
+# The schema must list the manual's settings, and ax must accept the rendered configuration.
 settings() {
   python3 "$here/settings.py" "$root/docs/reference/configuration.md" "$chart/values.schema.json"
   needs helm "${ax:-ax}" || return 0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the Helm chart in a real Kubernetes, in both modes, and does to it what operators do, while people search.
-# It needs root, and takes some minutes. A failure leaves the logs of Kubernetes and of all pods, and says where.
+# Installs the Helm chart on real Kubernetes in both modes, and runs operator tasks under a search load. It needs root,
+# and takes several minutes. After a failure, it prints the location of the Kubernetes and pod logs.
 #
 #   cluster.sh [standalone|declared|keys|cluster]...      AX_BIN names the `ax` to test
 set -euo pipefail
@@ -21,8 +21,8 @@ k() { kubectl -n test "$@"; }
 address() { k get service "$1" -o 'jsonpath={.spec.clusterIP}'; }
 step() { printf '\n== %s\n' "$*"; }
 
-# `finds SERVICE WORD [FILES]` waits until a whole answer has the word in so many files, or in one, and says what the server
-# last answered when it never does.
+# `finds SERVICE WORD [FILES]` waits for a complete response with FILES files (default: 1). On a timeout, it prints the
+# last response.
 finds() {
   local deadline=$((SECONDS + 150)) answer
   until answer=$(curl -sS -m 5 "http://$(address "$1")/api/v1/search?q=$2" 2>&1) &&
@@ -33,7 +33,7 @@ finds() {
   echo "files with $2: ${3:-1}"
 }
 
-# `searching SERVICE COMMAND...` runs a command while people search for what is there, and fails if one request did.
+# `searching SERVICE COMMAND...` runs a command under a search load, and fails if any request fails.
 searching() {
   local service=$1 load status=0
   shift
@@ -41,13 +41,13 @@ searching() {
   load=$!
   sleep 1
   "$@" >"$AX_IN_NODE/log/command" 2>&1 || { cat "$AX_IN_NODE/log/command"; status=1; }
-  sleep 2                        # what comes too late
+  sleep 2                        # Catch delayed failures.
   kill "$load"
   wait "$load" || status=1
   return $status
 }
 
-# The chart before its last change of version; the present one where the history has no such thing.
+# The previous version of the chart, or the current chart if the git history has none.
 previous_chart() {
   local changed
   if changed=$(git -C "$root" log -1 --format=%H -G'^version:' -- helm/automatosx/Chart.yaml 2>/dev/null) &&
@@ -62,7 +62,7 @@ previous_chart() {
 # Both charts get the same image. This makes the upgrade replace all pods, as a new image would.
 previous=(--set pods.annotations.release=previous)
 
-# `replacing COMMAND...` runs a command, and fails if a pod of the chart outlives it. Those of Jobs stay when done.
+# `replacing COMMAND...` runs a command, and fails unless it replaces every pod of the chart, except those of Jobs.
 replacing() {
   local before
   before=$(pods)
@@ -101,7 +101,7 @@ upgrade_solo_under_load() { searching solo-automatosx upgrade_solo || echo '(one
 standalone() {
   step 'standalone: the chart with nothing set, in its previous version'
   helm install solo "$(previous_chart)" "${previous[@]}" --namespace test --wait --timeout 3m >/dev/null
-  # The rules of the service come a moment after the pod is ready.
+  # The Service starts routing shortly after the pod is ready.
   curl -fsS --retry 10 --retry-all-errors "http://$(address solo-automatosx)/" | grep -o '<title>.*</title>'
   k exec solo-automatosx-0 -- /usr/bin/ax repos add git://git/demo --wait
   finds solo-automatosx anchorword
@@ -126,7 +126,7 @@ standalone() {
 }
 
 declared() {
-  # A connection leaves alone what was added by hand, so it gets a repository of its own.
+  # A connection ignores manually added repositories, so it needs a separate repository.
   local repository=$AX_IN_NODE/volumes/1/listed values=$AX_IN_NODE/declared.json generated key
   git init -q --bare --initial-branch=main "$repository"
   push listedword
@@ -137,7 +137,7 @@ declared() {
   step 'declared: a key and a connection are applied'
   helm install solo "$chart" --namespace test --values "$values" --wait --timeout 3m >/dev/null
   finds solo-automatosx listedword
-  removal_says "$key" AX-H002    # the key is taken, but only the values remove what they declare
+  removal_says "$key" AX-H002    # The key is valid, but a declared connection can only be removed from the values.
 
   step 'declared: taken out, they go'
   replacing upgrade_solo
@@ -189,7 +189,7 @@ certificate() (
   k create secret generic page --from-file=ca.crt,tls.crt,tls.key >/dev/null
 )
 
-# `mitigate ALERT` runs the helm command of a runbook. `ax` is as they define it.
+# `mitigate ALERT` runs the helm command of a runbook, with `ax` defined as in the runbooks.
 mitigate() { CHART=$chart bash -ec "$(grep '^helm ' "$root/docs/runbooks/$1.md" || echo false)"; }
 eval "$(grep '^ax() ' "$root/docs/runbooks/README.md")"
 
@@ -254,12 +254,12 @@ cluster() {
   mitigate AxRoleMissing
   finds $service anchorword
 
-  # Last, since a busy machine makes it invalid.
+  # This runs last, because its result is invalid on a busy machine.
   step 'cluster: the load test as a Job'
   "$root/loadtests/job.sh" smoke automatosx
 }
 
-# What pods said last, when something fails.
+# The last log lines of the pods, for diagnosing a failure.
 keep_logs() {
   k get pods -o wide
   k get events --sort-by=.lastTimestamp | tail -n 20
@@ -267,7 +267,7 @@ keep_logs() {
   for pod in $(k get pods -o name); do k logs "$pod" --all-containers --prefix >"$AX_IN_NODE/log/${pod#pod/}" 2>&1 || true; done
 }
 
-# The image has the name of a local build; the chart wants that of a release.
+# The image is tagged as a local build, but the chart expects a release tag.
 version=$(sed -n 's/^appVersion: *//p' "$chart/Chart.yaml")
 ctr -a "$AX_IN_NODE/containerd.sock" -n k8s.io images tag "docker.io/library/automatosx:$version" \
   "$(sed -n 's/^  repository: *//p' "$chart/values.yaml"):$version" >/dev/null

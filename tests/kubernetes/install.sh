@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the tools that the scripts beside it need and this machine lacks. What cannot be had is named.
+# Installs the missing tools for the scripts in this directory, and lists any that are unavailable.
 #
 #   install.sh chart      for chart.sh, which does without what is missing
 #   install.sh etcd       the version of etcd that the Terraform modules install, for tests/terraform/etcd.sh
@@ -7,7 +7,7 @@
 set -euo pipefail
 source "$(dirname "$0")/tools.sh"
 
-# `try NAME HOW_LONG COMMAND...` says what is done, and why there is no such tool if it fails.
+# `try NAME HOW_LONG COMMAND...` announces an installation, and prints the reason if it fails.
 try() {
   local name=$1 how_long=$2 log=$tools/log/$1
   shift 2
@@ -16,7 +16,7 @@ try() {
   "$@" >"$log" 2>&1 || { tail -n 5 "$log" >&2; say "there is no $name to be had; its log: $log"; }
 }
 
-# `go_build MODULE_FOLDER NAME PACKAGE` builds a program from a module of ours, which pins what goes into it.
+# `go_build MODULE_FOLDER NAME PACKAGE` builds a program from a local module that pins its dependencies.
 go_build() {
   (cd "$here/$1" && CGO_ENABLED=0 GOFLAGS=-buildvcs=false nice go build -ldflags '-s -w' -o "$tools/bin/$2" "$3")
 }
@@ -68,7 +68,7 @@ for_cluster() {
 }
 
 mkdir -p "$cache"
-exec 8>"$cache/kubernetes.lock"    # two runs may find the same thing missing
+exec 8>"$cache/kubernetes.lock"    # Concurrent runs could install the same tool.
 flock 8
 for what in "${@:-chart}"; do
   case $what in

@@ -5,7 +5,7 @@
 #
 # IMAGES is a folder of OCI archives (images.py); there is no registry. No route leaves the cluster's network, and no port,
 # firewall rule or kernel setting of the machine is touched. It needs root, and what install.sh puts there for `cluster`.
-# NetworkPolicies and autoscalers are admitted, but nothing acts on them.
+# NetworkPolicies and autoscalers are accepted, but have no effect.
 set -euo pipefail
 source "$(dirname "$0")/tools.sh"
 
@@ -23,7 +23,7 @@ fi
 
 home=$AX_IN_NODE images=$1
 shift
-address=10.10.0.1                # of the node
+address=10.10.0.1                # the node's address
 mkdir -p "$home"/{pki,etcd,cni,kubelet,log,containerd,volumes}
 export KUBECONFIG=$home/kubeconfig AWS_EC2_METADATA_DISABLED=true
 
@@ -41,7 +41,7 @@ await() {
   done
 }
 
-# What container tools leave in these folders ends with the namespace.
+# Files that container tools write to these directories disappear with the namespace.
 mkdir -p /var/lib/cni
 for folder in /run /var/log /var/lib/cni; do mount -t tmpfs tmpfs "$folder"; done
 ip link set lo up
@@ -50,7 +50,7 @@ ip addr add $address/24 dev node0
 ip link set node0 up
 ip link set node1 up
 ip route add 10.96.0.0/16 dev node0
-# The kubelet wants three kernel settings changed for the whole machine: it is shown the values that it wants.
+# The kubelet would change three machine-wide kernel settings, so show it fake files with the values that it expects.
 for setting in vm/overcommit_memory=1 kernel/panic=10 kernel/panic_on_oops=1; do
   shown=$home/$(basename "${setting%=*}")
   echo "${setting#*=}" >"$shown"
@@ -135,7 +135,7 @@ start dns coredns -conf "$home/Corefile"
 start proxy kube-proxy --config="$home/proxy.yaml"
 await kubectl wait --for=condition=Ready node/node --timeout=1s
 
-# Volumes as from a provisioner: folders of this machine, taken in turn.
+# Local directories stand in for provisioned volumes.
 {
   cat <<YAML
 apiVersion: storage.k8s.io/v1

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Sourced by the scripts beside it: what they need, and where it is. Whatever is on the PATH already is taken from there.
+# Defines the tools for the scripts in this directory. A tool that is already on the PATH takes precedence.
 source "$(dirname "${BASH_SOURCE[0]}")/../servers/common.sh"
 
 # shellcheck disable=SC2034   # those who source this use them
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-tools=$cache/kubernetes-1          # a changed version below takes a new number here
+tools=$cache/kubernetes-1          # Increase this number when you change a version below.
 PATH=$PATH:$tools/bin:/usr/local/go/bin:/usr/sbin:/sbin
 # shellcheck disable=SC2034
 schemas=$tools/schemas

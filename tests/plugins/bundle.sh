@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the filter that comes with ax from its template. After a change of that, raise its version and run this.
+# Builds the bundled filter from its template. After you change the template's code, raise its version and run this.
 #   tests/plugins/bundle.sh AX
 set -euo pipefail
 ax=$(realpath "$1")

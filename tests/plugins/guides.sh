@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Does what the guides to plugins say, as a reader would: each `$ ` line of a `console` block, in one shell. The lines below
-# a command have to be in its output, with `…` for anything. A `toml` block that begins with `# NAME` is written to that file.
+# Runs each `$ ` line in the `console` blocks of the plugin guides, in one shell. The output must contain the lines
+# below the command, where `…` matches anything. A `toml` block that starts with `# NAME` is written to that file.
 #   tests/plugins/guides.sh AX
 set -uo pipefail
 ax=$(realpath "$1")
@@ -31,7 +31,7 @@ step() { # COMMAND LINE...
     eval "$1" >"$work/printed" 2>&1 </dev/null
     status=$?
     has_all "${@:2}" && [[ $status = 0 || $# -gt 1 ]] && break
-    # What is searched for takes a moment to be there.
+    # A change takes a moment to become searchable.
     [[ $1 =~ ^ax\ (search|x|query) && $SECONDS -lt $deadline ]] || { tail "$work/background"; cat "$work/printed"; die "$1: expected: ${*:2}"; }
     sleep 0.2 # tidy: sleep: between two tries
   done

@@ -1,9 +1,9 @@
-# Puts the tools that build plugins on the path, and installs them into the cache where their packages can be had.
-# To be sourced. Each function fails where they cannot.
+# Source this file to install the plugin toolchains into the cache and add them to the PATH. Each function fails if its
+# packages are unavailable.
 source "$(dirname "${BASH_SOURCE[0]}")/../servers/common.sh"
 templates=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../libs/plugin-cli/templates")
 guests=$cache/guests
-# Plugins share what they are built from, and none of this project's settings.
+# Plugins share their compiled dependencies, and do not inherit this project's build settings.
 export CARGO_TARGET_DIR=$guests/target
 
 has_wasm_target() { [ -d "$(rustc --print target-libdir --target wasm32-unknown-unknown 2>/dev/null)" ]; }

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Runs a store in the foreground on loopback that answers as Google Cloud Storage or Azure Blob Storage does, as far as this
-# project asks (clouds.py says what); killing this process kills the server itself.
+# Runs a mock of Google Cloud Storage or Azure Blob Storage in the foreground on loopback. clouds.py lists the supported
+# requests. Killing this process kills the server.
 #
 #   clouds.sh --cloud google|azure --port PORT
 #
-# Each keeps its objects in memory. Buckets need not be made.
+# Objects are stored in memory. You do not need to create buckets.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 

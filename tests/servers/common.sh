@@ -1,6 +1,5 @@
-# Sourced by the scripts beside it: where installed servers live, their versions, how flags are read.
-# Everything that cannot come from the distribution is kept in one cache outside the clone, in folders
-# named by version, so that a changed version installs anew and two clones share the work.
+# Shared by the scripts in this directory: server locations, versions and flag parsing. Programs that the distribution
+# lacks are cached outside the clone, so that clones share them. Each version has its own directory.
 # shellcheck disable=SC2034   # those who source this use them
 
 ruff_version=0.17.8
@@ -38,9 +37,8 @@ git_servers=$cache/git-servers-2-$codename   # sshd and lighttpd, unpacked
 say() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; }
 die() { say "$*"; exit 1; }
 
-# `read_flags 'NAME...' ARGUMENT...` reads `--NAME VALUE` into variables, dashes as underscores, and
-# refuses any other flag. Its own variables end in an underscore, or a flag of their name would be lost
-# in them.
+# `read_flags 'NAME...' ARGUMENT...` reads `--NAME VALUE` into variables, with underscores for dashes, and rejects other
+# flags. Its local variables end in an underscore, so that they cannot shadow a flag's variable.
 read_flags() {
   local known_=" $1 " flag_
   shift
@@ -53,8 +51,7 @@ read_flags() {
   done
 }
 
-# Installs what the server named needs unless the file or command given is there already. The check comes
-# first: a start must not pay for an installer's start.
+# Installs a server unless the given file or command exists. Checking first avoids the installer's start-up time.
 ensure() {
   command -v "$2" >/dev/null || [ -e "$2" ] || "$servers_dir/install.sh" "$1"
 }

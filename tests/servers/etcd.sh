@@ -4,10 +4,10 @@
 #   etcd.sh --data DIR --port CLIENT_PORT --peer-port PORT [--name NAME] [--cluster NAME=URL,...]
 #           [--quota BYTES] [--certificate FILE --key FILE --ca FILE --health-port PORT]
 #
-# With a certificate it speaks HTTPS to clients that have one of the authority in --ca, and tells its health over plain
-# HTTP on the last port.
-# Tuned for tests: an election after 500 ms, hence a restart that answers within a second and leases
-# as short as 1 s. Writes reach the disk as in production: a test that kills it must mean something.
+# With a certificate, it serves HTTPS and requires client certificates signed by --ca. Health checks then use plain HTTP
+# on --health-port.
+# The election timeout is 500 ms, which allows restarts within a second and leases of 1 s. Writes are flushed as in
+# production, so that crash tests are realistic.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
@@ -24,7 +24,7 @@ if [ -n "$certificate" ]; then
     --listen-metrics-urls "http://127.0.0.1:$health_port")
 fi
 peer=http://127.0.0.1:$peer_port
-# etcd 3.4 refuses to start on 64-bit ARM unless it is told that we know.
+# etcd 3.4 refuses to start on 64-bit ARM without this variable.
 [ "$(uname -m)" = aarch64 ] && export ETCD_UNSUPPORTED_ARCH=arm64
 
 mkdir -p -m 700 "$data"

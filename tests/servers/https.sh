@@ -4,9 +4,9 @@
 #
 #   https.sh --data DIR --port PORT --repos DIR --user NAME --password PASSWORD
 #
-# https://127.0.0.1:PORT/git/NAME.git is open, …/private/NAME.git wants the password, and …/renamed/NAME.git wants it,
-# too, before it tells that the repository is now at …/private/. Its certificate is signed by a CA of its own, made on
-# first use: DIR/ca.pem. GET /health answers 200 once it serves.
+# https://127.0.0.1:PORT/git/NAME.git is public, and …/private/NAME.git requires the password. …/renamed/NAME.git
+# requires the password, and then redirects to …/private/. The first start creates the CA in DIR/ca.pem. GET /health
+# returns 200 when the server is ready.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
@@ -37,7 +37,7 @@ server.bind = "127.0.0.1"
 server.port = $port
 server.document-root = "$data/www"
 server.upload-dirs = ("$data")
-# As it comes, so that a pack is on its way while it is made.
+# Stream responses, so that a pack is sent while git is still writing it.
 server.stream-response-body = 1
 ssl.engine = "enable"
 ssl.pemfile = "$data/server.pem"

@@ -84,14 +84,14 @@ install_sshd() {
   with_lock git_servers unpack_git_servers
 }
 
-# Licences, bans and sources of what we depend on: part of the lints.
+# The lints use cargo-deny to check the licences, bans and sources of dependencies.
 install_deny() {
   [ ! -x "$cargo_deny" ] || return 0
   ! from_conda "${cargo_deny%/bin/*}" "cargo-deny=$cargo_deny_version" || return 0
   has cargo || die "needs Rust: https://rustup.rs"
   say "building cargo-deny $cargo_deny_version (about 2 min on two cores) to ${cargo_deny%/bin/*}"
   local log=${cargo_deny%/bin/*}.log
-  # Its own profile optimises across all crates at the end, on one core. It runs for a second.
+  # Its release profile uses slow, single-threaded LTO, which is not worthwhile for a tool that runs for a second.
   if ! CARGO_TARGET_DIR=$cache/target-cargo-deny CARGO_PROFILE_RELEASE_LTO=off \
     CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 CARGO_PROFILE_RELEASE_OPT_LEVEL=1 \
     cargo install --locked "cargo-deny@$cargo_deny_version" --root "${cargo_deny%/bin/*}" >"$log" 2>&1; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Allows everybody some operations on a topic or a group. With the first ones, all others are forbidden.
+# Allows all users some operations on a topic or group. Once a resource has an ACL, other operations are denied.
 #
 #   kafka-allow.sh --bootstrap HOST:PORT --kind topic --name TOPIC --operations 'describe write'
 set -euo pipefail

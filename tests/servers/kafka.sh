@@ -4,10 +4,9 @@
 #   kafka.sh --data DIR --port PORT --controller-port PORT [--advertised-port PORT] [--heap 512m]
 #            [--node 2 --join DIR] [--setting NAME=VALUE] [--scram 'SCRAM-SHA-512=[name=N,password=P]']
 #
-# Clients are sent to the advertised port, which a proxy may listen on. The broker is its own controller, unless it
-# joins another one, as a node of its own number: DIR is that one's folder, and its controller's port is given.
-# The storage is formatted on first use only and kept from then on: start it again with the same
-# folder and ports, and it goes on where it was.
+# Clients connect to the advertised port, which can belong to a proxy. The broker is its own controller by default. To
+# join another broker, pass a new node ID, and that broker's directory and controller port. Storage is formatted only on
+# first use, so a restart with the same directory and ports keeps the data.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 

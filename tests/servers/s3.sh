@@ -3,9 +3,9 @@
 #
 #   s3.sh --data DIR --port PORT --access-key KEY --secret-key SECRET [--mode read-only]
 #
-# A bucket is a folder under DIR/buckets. `GET /health` answers 200 once it serves. With --mode read-only it
-# refuses every write, as S3 does to who may only read; another one may write to the same data. Why this
-# server: README.md beside this file.
+# A bucket is a directory under DIR/buckets. `GET /health` returns 200 when the server is ready. With --mode read-only,
+# it rejects writes as S3 does for read-only credentials, while another server can write to the same data. README.md
+# explains the choice of server.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
@@ -17,7 +17,7 @@ case $mode in '') may=() ;; read-only) may=(--readonly) ;; *) die "unknown mode 
 ensure s3 "$versitygw"
 
 mkdir -p "$data/buckets"
-# The secrets go by environment: arguments are readable by every user of the machine.
+# Pass secrets in the environment, because every user of the machine can read arguments.
 export ROOT_ACCESS_KEY=$access_key ROOT_SECRET_KEY=$secret_key
 exec "$versitygw" --port "127.0.0.1:$port" --health /health --keep-alive "${may[@]}" \
   posix "$data/buckets"

@@ -4,7 +4,7 @@
 #
 #   sshd.sh --data DIR --port PORT
 #
-# On first use it makes what a client needs: DIR/user_key, and DIR/known_hosts, which has the host's key.
+# The first start creates DIR/user_key and DIR/known_hosts for clients.
 # A repository is reached as ssh://USER@127.0.0.1:PORT/absolute/path.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
@@ -28,7 +28,7 @@ HostKey $data/host_key
 AuthorizedKeysFile $data/authorized_keys
 PidFile none
 UsePAM no
-# The folder is a test's own, under one that everybody may write to.
+# The test's directory is inside a world-writable directory.
 StrictModes no
 PasswordAuthentication no
 KbdInteractiveAuthentication no
@@ -36,7 +36,7 @@ AcceptEnv GIT_PROTOCOL
 # The shell of each login would run the start-up files of this user, which can take seconds.
 SetEnv HOME=$data
 CONFIG
-# Where a server of root confines what it does for strangers.
+# When root runs sshd, it needs this directory for privilege separation.
 [ "$(id -u)" != 0 ] || mkdir -p -m 755 /run/sshd
 if uses_apt; then
   sshd=$git_servers/usr/sbin/sshd

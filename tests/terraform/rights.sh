@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Shows that the rights of modules/aws are enough: runs a cluster in which each role has them and no others, uses it, and
-# fails if the S3 server refused a request. Takes about two minutes.
+# Checks that the permissions in modules/aws are sufficient. It exercises a cluster in which each role has only those
+# permissions, and fails if the S3 server denies a request. Takes about two minutes.
 #   AX_BIN=target/release/ax tests/terraform/rights.sh
 set -euo pipefail
 source "$(dirname "$0")/providers.sh"
@@ -9,11 +9,11 @@ root=$(cd "$here/../.." && pwd)
 ax=$(realpath "${AX_BIN:-${CARGO_TARGET_DIR:-$root/target}/release/ax}")
 [ -x "$ax" ] || fail "there is no $ax; AX_BIN names another"
 "$root/tests/servers/install.sh" etcd kafka s3
-port=${AX_RIGHTS_PORT:-18100}         # the others come after it
+port=${AX_RIGHTS_PORT:-18100}         # the first of several consecutive ports
 address() { echo "127.0.0.1:$((port + $1))"; }
 s3=http://$(address 0)
 
-# `await WHAT COMMAND...` until it succeeds. A process that ended says why in its log.
+# `await WHAT COMMAND...` repeats a command until it succeeds. If a process has exited, its log has the reason.
 await() {
   local what=$1 deadline=$((SECONDS + 120))
   shift
@@ -81,7 +81,7 @@ AX_SERVER=http://$(address 8)
 export AX_SERVER
 await 'the query node' curl -fsS "$AX_SERVER/readyz"
 
-# A text over 512 KiB, and so much that a segment is uploaded in parts.
+# Add a file over 512 KiB, and enough text for a multipart upload.
 repository=$work/repository
 commit() { git -C "$repository" add . && git -C "$repository" -c user.name=a -c user.email=a@example.org commit -qm "$1"; }
 git init -q "$repository"
@@ -95,7 +95,7 @@ await 'the first file' "$ax" search anchor
 git -C "$repository" rm -q a.rs
 for i in {1..10}; do echo "fn step$i() {}" >"$repository/b.rs"; commit "$i"; await "push $i" "$ax" search "step$i"; done
 
-# A change that was set aside is put back, which removes it from the list.
+# Retrying a quarantined change removes it from the list.
 put /g1/s00003/quarantine/00000000000000000077.pb "$root/libs/store/testdata/quarantined-v1.pb"
 "$ax" replay 3 77
 (cd "$repository" && "$ax" scip upload "$root/tests/e2e/testdata/scip/money/index.scip" --commit HEAD --root .)
@@ -106,7 +106,7 @@ put /g1/s00003/quarantine/00000000000000000077.pb "$root/libs/store/testdata/qua
 "$ax" repos remove repository
 await 'the removal' bash -c "! '$ax' search step10"
 
-# What is rare has to have happened as well. Segments are collected a minute after their upload.
+# Rare operations must be covered too. Segments are garbage-collected a minute after their upload.
 for made in 'indexer s3_CompleteMultipartUpload' 'ingest s3_PutObject .*/blobs/' 'query s3_DeleteObject' \
   'coordinator s3_DeleteObject .*/segments/' 'coordinator s3_DeleteObject .*/archive/'; do
   await "a request of $made" grep -E " ${made/ / .* }" "$work/requests"

@@ -9,18 +9,18 @@ cd "$here/../../terraform"
 
 terraform fmt -check -diff -recursive . || fail "run: terraform fmt -recursive terraform"
 
-# Each folder of the object store has to be in the rights of the roles, or a new one would be forbidden in every cloud.
+# The roles' permissions must cover every prefix of the object store. Otherwise, each cloud would deny a new prefix.
 mapfile -t written < <(sed -n 's|^//! \(g{generation}/s{shard:05}/\)\?\([a-z]*\)/.*|\2|p' "$here/../../libs/store/src/layout.rs")
 [ ${#written[@]} -gt 0 ] || fail "libs/store/src/layout.rs lists no folders any more"
 for name in "${written[@]}"; do
   grep -q "\"$name\"" modules/common/rights.tf || fail "modules/common/rights.tf lacks the store's folder $name"
 done
 
-# Runs a command, and shows what it printed if it fails. `mine` is a folder for the check that calls it.
+# Runs a command, and prints its output if it fails. `mine` is the calling check's scratch directory.
 quiet() { "$@" >"$mine/log" 2>&1 || { cat "$mine/log" >&2; fail "failed: $*"; }; }
 
-# The charts of an example, with the values that they would get, have to be accepted by Helm and by Kubernetes, as far as
-# the tools of tests/kubernetes are there.
+# Validates an example's charts and values with Helm and the Kubernetes schemas, if the tools of tests/kubernetes are
+# installed.
 kinds=$(printf '%s\n' "$cache"/kubernetes-*/schemas/* | tail -n 1)
 render() {
   local name chart files file
@@ -82,7 +82,7 @@ check() {
     quiet terraform -chdir="$folder" test -no-color
     [ -z "$oldest" ] || test_with_oldest "$folder"
   elif ! terraform -chdir="$folder" test -json -verbose >"$mine/log"; then
-    quiet terraform -chdir="$folder" test -no-color   # again, for people
+    quiet terraform -chdir="$folder" test -no-color   # Repeat the test for readable output.
   elif command -v helm >/dev/null; then
     render "$folder"
   else

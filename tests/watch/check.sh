@@ -18,7 +18,7 @@ for page in "$runbooks"/Ax*.md; do
   grep -qx "$(basename "$page" .md)" <<<"$names" || fail "$page belongs to no alert"
 done
 
-# The dashboards are what their source says.
+# The generated dashboards must be up to date.
 dashboards=$(mktemp -d)
 trap 'rm -r "$dashboards"' EXIT
 helm/automatosx/dashboards/generate.py "$dashboards"
@@ -27,7 +27,7 @@ for file in "$dashboards"/*.json helm/automatosx/dashboards/*.json; do
     fail "$(basename "$file") is not what its source says: run helm/automatosx/dashboards/generate.py"
 done
 
-# Every metric that a rule or a panel reads is one that the manual has, and so one that the source has.
+# Every metric in a rule or panel must be in the manual, which is checked against the source.
 for metric in $(grep -ohP '(?<![\w:])(ax|process)_[a-z_]+(?![\w(])' "${alerts[@]}" helm/automatosx/dashboards/*.json | sort -u); do
   grep -qE "^\| \`($metric|$(sed -E 's/_(bucket|count|sum)$//' <<<"$metric"))\`" docs/reference/metrics.md || fail "there is no metric $metric"
 done

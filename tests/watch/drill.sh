@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Causes one fault after the other on a cluster of its own, while somebody searches and pushes. Each has to raise its
-# alert within 60 s and no other page; the commands of the alert's runbook have to end it. Prints the table of
-# docs/runbooks/README.md. Before the faults, every panel of the dashboards has to have data.
+# Injects one fault at a time into a temporary cluster, during searches and pushes. Each fault must fire its alert
+# within 60 s and page for no other alert, and the runbook's commands must resolve it. Prints the table in
+# docs/runbooks/README.md. Before the faults, every dashboard panel must have data.
 #
 #   drill.sh [ALERT...]     all when none is named
 #
@@ -28,7 +28,7 @@ processes() { cluster status | awk -v role="$1" '$1 ~ "^" role "(-|$)" {print $1
 pid_of() { cat "$AX_CLUSTER/pids/$1"; }
 stopped() { ! kill -0 "$(pid_of "$1")" 2>/dev/null; }
 
-# What the runbooks' commands do on this machine. Those for Kubernetes are left out.
+# Local equivalents of the runbooks' commands. Kubernetes commands are skipped.
 kubectl() { :; }
 helm() { :; }
 export CHART=$root/helm/automatosx
@@ -53,7 +53,7 @@ wait_until() { # SECONDS COMMAND...
   until "$@"; do [ $SECONDS -lt $deadline ] || return 1; sleep 0.2; done
 }
 
-# The processes of a role get a core for a part of the time only, as by a limit of their container.
+# Pauses a role's processes periodically, to simulate a container's CPU limit.
 throttle() { # ROLE RUN_SECONDS PAUSE_SECONDS
   local pids
   pids=$(for name in $(processes "$1"); do pid_of "$name"; done)
@@ -71,7 +71,7 @@ unthrottle() {
   throttling=''
 }
 
-# For each alert the fault, and in `mend_` what its runbook says in words rather than commands.
+# Each alert has a function that injects its fault. A `mend_` function performs the runbook's manual steps.
 declare -A faults=(
   [AxSearchErrors]="query nodes start with limits that are far too low"
   [AxSearchSlow]="query nodes get a core for a few milliseconds in a hundred"
@@ -96,7 +96,7 @@ fault_AxSearchErrors() {
 }
 mend_AxSearchErrors() { unset AX_QUERY__MAX_REQUESTS AX_QUERY__MAX_QUEUED; }
 
-# A node times a search from when it has read it: each must need more than one turn.
+# A node starts timing a search after reading the request, so each search must span at least one pause.
 fault_AxSearchSlow() { throttle query 0.003 0.1; }
 fault_AxPushesLate() { throttle s3 0.1 3; }
 
@@ -121,7 +121,7 @@ fault_AxSearchPartial() {
 }
 mend_AxSearchPartial() { unset AX_QUERY__TIMEOUT_MS; }
 
-# The host is a folder with a listing of nothing, once that is served.
+# The mock code host serves an empty repository list from a directory.
 fault_AxConnectionStuck() {
   ! ax connections add acme --kind gitea --url "http://127.0.0.1:$host_port" --org acme --sync-seconds 2 >&2 ||
     die "somebody listens on port $host_port"
@@ -152,7 +152,7 @@ mend_AxSnapshotFailing() { mount -o remount,rw "$backup"; }
 fault_AxDiskFilling() { head -c 60M /dev/zero >"$disk/core"; }
 mend_AxDiskFilling() { rm "$disk/core"; }
 
-# Query nodes show one another a certificate, from the start.
+# Query nodes use TLS between them from the start.
 certificate() { # DAYS
   openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj '/CN=query' -keyout "$keys/node.key" \
     2>/dev/null |
@@ -175,19 +175,19 @@ fault_AxEtcdFull() {
   while head -c 1000000 /dev/urandom | base64 -w0 | etcdctl put junk >/dev/null 2>&1; do :; done
 }
 
-# Notes in `now` what fires, as in `page AxNoLeader`, and in `pages` who was paged since the fault.
+# Records the firing alerts in `now`, as in `page AxNoLeader`, and all pages since the fault in `pages`.
 look() {
   now=$(curl -fsS "$alertmanager/api/v2/alerts?active=true&silenced=false&inhibited=false" |
     jq -r '.[].labels | "\(.severity) \(.alertname)"') || die "Alertmanager does not answer"
   pages=$(grep '^page ' <<<"$pages"$'\n'"$now" | sort -u || true)
 }
-# Most alerts have a ticket beside their page, which does not pass for it.
+# Most alerts also have a ticket severity, which must not be mistaken for the page.
 expected() { if grep -q "^| \[$1\].* | ticket |" "$root/docs/runbooks/README.md"; then echo "ticket $1"; else echo "page $1"; fi; }
 fires() { look && grep -qx "$(expected "$1")" <<<"$now"; }
-# Tickets about an objective stay for long, since they are about days.
+# SLO tickets keep firing for a long time, because their windows cover days.
 is_over() { look && ! grep -qE "^page |^$(expected "$1")$" <<<"$now"; }
 
-# What a fault has left behind may raise its alert once more, which is not the next fault's doing.
+# The after-effects of a fault can fire its alert again. Do not attribute that to the next fault.
 is_calm() {
   local calm_until=$((SECONDS + 10))
   while [ $SECONDS -lt $calm_until ]; do
@@ -212,7 +212,7 @@ drill() { # ALERT
   began=$SECONDS
   say "$alert: fired: $fired; the runbook's commands follow"
   ! declare -F "mend_$alert" >/dev/null || "mend_$alert"
-  set +eo pipefail # as in the shell of whoever is on call
+  set +eo pipefail # Behave like an operator's interactive shell.
   eval "$(mitigation "$alert")" >&2
   set -eo pipefail
   ! wait_until 120 is_over "$alert" || ended="$((SECONDS - began)) s"
@@ -259,7 +259,7 @@ if [ -e "$AX_CLUSTER/watch/jaeger.pid" ]; then
 fi
 
 if [ $# = 0 ]; then
-  # In their order here, since AxPushesLate does not count what another fault has left behind.
+  # Keep this order, because AxPushesLate ignores a backlog that another fault has left.
   mapfile -t all < <(sed -n 's/^fault_\(.*\)() .*/\1/p' "$here/drill.sh")
   set -- "${all[@]}"
 fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Each second, five people search at once, however long that takes, and one commits to a repository, until it is ended.
+# Starts five concurrent searches and one commit every second, regardless of response times, until it is killed.
 #
 #   load.sh SERVER REPOSITORY
 set -euo pipefail

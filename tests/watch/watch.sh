@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A cluster on this machine as of tests/cluster/cluster.sh, with what watches it: Prometheus with the chart's alerts,
+# Runs the cluster of tests/cluster/cluster.sh with a monitoring stack: Prometheus with the chart's alerts,
 # Alertmanager with the example's routes, node_exporter, and for traces `jaeger`, `otelcol` or `otelcol-contrib` from the
 # PATH, or else Jaeger from conda-forge.
 #
@@ -58,7 +58,7 @@ install_jaeger() {
     python3 -m pip install -qq --only-binary :all: --target "$tracing/python" grpcio==1.86.1 opentelemetry-proto==1.46.2
 }
 
-# The ports that nobody needs cannot be closed, and would be on every interface. JAEGER_DISABLED: no traces of its own.
+# Unused ports cannot be disabled, and default to all interfaces. JAEGER_DISABLED turns off Jaeger's own traces.
 start_jaeger() {
   launch jaeger env JAEGER_DISABLED=true "$tracing/bin/jaeger-all-in-one" --memory.max-traces=100000 \
     --query.http-server.host-port="$jaeger" --collector.zipkin.host-port="$zipkin" \
@@ -80,7 +80,7 @@ start_collector() {
     say 'no traces: they need micromamba and pip, or jaeger or otelcol on the PATH'
     return 0
   fi
-  # Processes of a cluster that ran before send no spans until they are started again.
+  # A cluster that was already running sends no spans until its processes restart.
   export AX_TELEMETRY__OTLP_ENDPOINT=http://$otlp
 }
 
@@ -96,7 +96,7 @@ up() {
   "$root/tests/cluster/cluster.sh" status |
     "$here/config.py" prometheus "$faster" "$prometheus" "$alertmanager" "$node" >"$home/prometheus.yaml"
   launch node-exporter "$unpacked/usr/bin/prometheus-node-exporter" --web.listen-address="$node"
-  # Debian's Alertmanager reads its templates from /usr/share, and has no flag for that: it gets a view of its own.
+  # Debian's Alertmanager always reads its templates from /usr/share, so it gets a private mount namespace.
   local view=()
   # shellcheck disable=SC2016 # its variables are its own
   [ -e /usr/share/prometheus/alertmanager/default.tmpl ] ||

@@ -1,4 +1,4 @@
-// The types of wit/*.wit, as JavaScript has them.
+// The types of wit/*.wit, as they appear in JavaScript.
 
 declare module "ax:plugin/log@1.0.0" {
   export function write(line: string): void;
@@ -9,12 +9,12 @@ declare module "ax:plugin/config@1.0.0" {
 }
 
 declare module "ax:plugin/http@1.0.0" {
-  /** Throws an error whose `payload` says why. */
+  /** Throws an error whose `payload` contains the reason. */
   export function get(url: string): { status: number; body: string };
 }
 
 declare module "ax:plugin/search@1.0.0" {
-  /** Throws an error whose `payload` says why. */
+  /** Throws an error whose `payload` contains the reason. */
   export function find(query: string, limit: number): { files: Found[]; complete: boolean };
 }
 

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034 # others use its variables
-# Sourced by the scripts beside it: the names of a build, the binary that each package holds, and signatures.
-# Whatever depends on the machine, the clock or the folder is left out, so that a commit always gives the same bytes.
+# Shared by the packaging scripts: artifact names, the stripped binary and signatures. Nothing depends on the machine,
+# the time or the build directory, so packages are reproducible.
 
 package_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$package_dir/../../.." && pwd)
@@ -24,12 +24,12 @@ SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-1}
 export SOURCE_DATE_EPOCH LC_ALL=C PYTHONDONTWRITEBYTECODE=1
 umask 022
 
-# `binary FROM TO` copies ax without its debug information, whose checksum depends on the folder of the build. The names
-# of functions stay, for profiles and backtraces.
+# `binary FROM TO` copies ax without its debug information, whose checksum depends on the build directory. It keeps
+# function names, for profiles and backtraces.
 binary() {
   [ -x "$1" ] || die "there is no program $1: \`make dist\` makes it"
   objcopy --strip-debug --remove-section=.gnu_debuglink "$1" "$2"
-  # The linker's build id covers the debug information, too. So it becomes a hash of what is left.
+  # The linker's build ID also covers the debug information, so replace it with a hash of the stripped binary.
   python3 - "$2" "$(readelf --notes "$2" | sed -n 's/.*Build ID: //p')" <<'PYTHON'
 import hashlib, pathlib, sys
 file, old = pathlib.Path(sys.argv[1]), bytes.fromhex(sys.argv[2])
@@ -40,7 +40,7 @@ PYTHON
   chmod 755 "$2"
 }
 
-# `sign FILE...` makes FILE.sigstore.json with the cosign key that COSIGN_KEY names, if it does.
+# `sign FILE...` writes FILE.sigstore.json if COSIGN_KEY names a cosign key.
 sign() {
   local file
   [ -n "${COSIGN_KEY:-}" ] || return 0

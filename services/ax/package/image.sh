@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # shellcheck source-path=SCRIPTDIR
-# Makes the container image: ax, the system's libraries that it is linked with, authorities' certificates, and no more.
+# Builds the container image, which contains only ax, its shared libraries and CA certificates.
 #
 #   image.sh [AX] [FOLDER]     AX defaults to the variable AX, FOLDER to target/package
 #
@@ -20,7 +20,7 @@ mkdir -p "$files"/{etc/ssl/certs,usr/bin,data,tmp,var/lib/dpkg/status.d}
 chmod 1777 "$files/tmp"
 binary "$ax" "$files/usr/bin/ax"
 
-# Those of the package only: this machine may trust others.
+# Use only the package's certificates, because this machine may trust additional CAs.
 cat /usr/share/ca-certificates/mozilla/*.crt >"$files/etc/ssl/certs/ca-certificates.crt" ||
   die "needs the package ca-certificates"
 # ssh, libraries and runtimes look up the user and the home folder; names come from /etc/hosts first.
@@ -46,7 +46,7 @@ for library in "${libraries[@]}"; do
   packages+=("${package:?no package has $library}")
 done
 mapfile -t packages < <(printf '%s\n' "${packages[@]}" | sort -u)
-# What scanners take for the list of installed packages, and their licences.
+# Vulnerability and licence scanners read this list of installed packages.
 for package in "${packages[@]}"; do
   dpkg-query -s "$package" >"$files/var/lib/dpkg/status.d/${package%:*}"
   copyright=/usr/share/doc/${package%:*}/copyright

@@ -44,7 +44,7 @@ cp -r "$folder/share/." "$files/usr/share"
 install -D -m 755 -t "$files/DEBIAN" "$package_dir"/debian/*
 (cd "$files" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$files/DEBIAN/md5sums"
 echo /etc/automatosx/ax.toml >"$files/DEBIAN/conffiles"
-# The versions of the system's libraries that the program asks for.
+# The versions of the system libraries that the binary requires.
 mkdir "$work/debian"
 printf 'Source: automatosx\n\nPackage: automatosx\nArchitecture: any\n' >"$work/debian/control"
 libraries=$(cd "$work" && dpkg-shlibdeps -O files/usr/bin/ax | sed 's/^shlibs:Depends=//')

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Cargo's wrapper of the compiler in `make dist`, so that two builds of one commit are the same.
+# A rustc wrapper that makes `make dist` reproducible.
 # The build script of the crate `linguist` writes its tables as JSON in the random order of a hash map, and the crate
 # includes them. They are sorted here, by a tool of Perl, which Debian's git and dpkg-dev depend on.
 set -euo pipefail

@@ -3,7 +3,7 @@
 wit_bindgen::generate!({ world: "analyser" });
 
 const MARK: &str = "SPDX-License-Identifier:";
-/// Lines that are read.
+/// The number of lines to read.
 const HEAD: usize = 20;
 
 struct Plugin;

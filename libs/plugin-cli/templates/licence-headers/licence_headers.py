@@ -6,7 +6,7 @@ from wit_world import Field, File, Findings
 
 MARK = "SPDX-License-Identifier:"
 NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9.+-]{0,99}")
-HEAD = 20  # lines that are read
+HEAD = 20  # the number of lines to read
 
 
 class WitWorld:

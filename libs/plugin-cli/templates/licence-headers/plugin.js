@@ -2,7 +2,7 @@
 
 const MARK = "SPDX-License-Identifier:";
 const NAME = /[A-Za-z0-9][A-Za-z0-9.+-]{0,99}/g;
-const HEAD = 20; // lines that are read
+const HEAD = 20; // the number of lines to read
 
 /** @type {(files: AnalysedFile[]) => Findings[]} */
 export const analyse = (files) =>

@@ -1,4 +1,4 @@
-//! Lifts the files that have changed lately.
+//! Ranks recently changed files higher.
 
 wit_bindgen::generate!({ world: "ranker" });
 

@@ -1,4 +1,4 @@
-// Lifts the files that have changed lately.
+// Ranks recently changed files higher.
 
 import { get } from "ax:plugin/config@1.0.0";
 

@@ -1,4 +1,4 @@
-"""Lifts the files that have changed lately."""
+"""Ranks recently changed files higher."""
 
 from wit_world import Hit, Question
 from wit_world.imports import config

@@ -1,8 +1,8 @@
-//! Redacts tokens, passwords in addresses and private keys, and leaves out files of secrets.
+//! Redacts tokens, passwords in URLs and private keys, and skips credential files.
 
 wit_bindgen::generate!({ world: "filter" });
 
-/// Files that are left out.
+/// Files with these names are not indexed.
 const NAMES: [&str; 6] = [".env", ".netrc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519"];
 /// The prefix of each token, the minimum length of the rest, and its punctuation, with a hyphen last.
 const TOKENS: &[(&str, usize, &str)] = &[
@@ -27,7 +27,7 @@ fn verdict(File { path, text, .. }: &File) -> Verdict {
     if spans.is_empty() { Verdict::Keep } else { Verdict::Redact(spans) }
 }
 
-/// The beginning of each stays, so that a search finds where tokens are.
+/// Finds tokens. Their prefixes are not redacted, so that you can still search for leaks.
 fn tokens(text: &[u8]) -> Vec<(usize, usize)> {
     let mut may_begin = [false; 256];
     TOKENS.iter().for_each(|(prefix, ..)| may_begin[usize::from(prefix.as_bytes()[0])] = true);
@@ -50,7 +50,7 @@ fn tokens(text: &[u8]) -> Vec<(usize, usize)> {
     found
 }
 
-/// As in `https://user:password@host`.
+/// Finds passwords in URLs, such as `https://user:password@host`.
 fn passwords(text: &str) -> impl Iterator<Item = (usize, usize)> {
     text.match_indices("://").filter_map(|(at, _)| {
         let rest = &text[at + 3..];
@@ -60,7 +60,7 @@ fn passwords(text: &str) -> impl Iterator<Item = (usize, usize)> {
     })
 }
 
-/// What follows the first line of a private key, up to its last, if that has a line of base64.
+/// Finds the body of each private key. A body without a line of base64 is ignored.
 fn keys(text: &str) -> impl Iterator<Item = (usize, usize)> {
     text.match_indices("-----BEGIN ").filter_map(|(at, mark)| {
         let (title, rest) = text[at + mark.len()..].split_once("-----")?;

@@ -1,12 +1,12 @@
-// Redacts tokens, passwords in addresses and private keys, and leaves out files of secrets.
+// Redacts tokens, passwords in URLs and private keys, and skips credential files.
 
-// Files that are left out.
+// Files with these names are not indexed.
 const NAMES = [".env", ".netrc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519"];
 // The prefix of each token, the minimum length of the rest, and its punctuation, with a hyphen last.
 const TOKENS = [
   // `ax plugin new` inserts the token formats here.
 ];
-// The first group of each stays, and the second is the secret.
+// In each regex, the first group is kept and the second group is redacted.
 const SECRETS = [
   ...TOKENS.map(([prefix, length, signs]) => new RegExp(`\\b(${prefix})([A-Za-z0-9${signs}]{${length},})`, "g")),
   /(:\/\/[^\s/@:"']*:)([^\s/@"']+)@/g,
@@ -19,7 +19,7 @@ export const check = (files) =>
     if (NAMES.includes(path.slice(path.lastIndexOf("/") + 1))) {
       return { tag: "skip", val: "files of this name hold secrets" };
     }
-    // One character for each byte of UTF-8, since places count those.
+    // Use one character for each UTF-8 byte, because ranges are byte offsets.
     const bytes = text.replace(/[^\0-\x7f]+/g, (part) => "?".repeat(new TextEncoder().encode(part).length));
     const spans = SECRETS.flatMap((secret) => [...bytes.matchAll(secret)]).map((found) => {
       const start = found.index + found[1].length;

@@ -1,16 +1,16 @@
-"""Redacts tokens, passwords in addresses and private keys, and leaves out files of secrets."""
+"""Redacts tokens, passwords in URLs and private keys, and skips credential files."""
 
 import re
 
 from wit_world import File, Span, Verdict, Verdict_Keep, Verdict_Redact, Verdict_Skip
 
-# Files that are left out.
+# Files with these names are not indexed.
 NAMES = {".env", ".netrc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519"}
 # The prefix of each token, the minimum length of the rest, and its punctuation, with a hyphen last.
 TOKENS: list[tuple[str, int, str]] = [
     # `ax plugin new` inserts the token formats here.
 ]
-# The group of each is the secret. They match bytes, since places count those.
+# Each regex captures the secret. The regexes match bytes, because ranges are byte offsets.
 SECRETS = [
     *(re.compile(rf"\b{prefix}([A-Za-z0-9{signs}]{{{length},}})".encode()) for prefix, length, signs in TOKENS),
     re.compile(rb"://[^\s/@:\"']*:([^\s/@\"']+)@"),

@@ -1,12 +1,12 @@
-//! Finds the numbers of tickets in texts.
+//! Finds ticket numbers in files.
 
 wit_bindgen::generate!({ world: "analyser" });
 
 use ax::plugin::config;
 use std::collections::BTreeSet;
 
-/// The most fields of a file.
-const MOST: usize = 1000;
+/// The maximum number of fields per file.
+const MAX_FIELDS: usize = 1000;
 
 struct Plugin;
 export!(Plugin);
@@ -32,6 +32,6 @@ fn findings(text: &str, projects: &[&str]) -> Findings {
     }
     let tags = if tickets.is_empty() { Vec::new() } else { vec!["has-ticket".into()] };
     let field = |ticket: &str| Field { name: "ticket".into(), value: ticket.into() };
-    let fields = tickets.into_iter().take(MOST).map(field).collect();
+    let fields = tickets.into_iter().take(MAX_FIELDS).map(field).collect();
     Findings { tags, fields, definitions: Vec::new(), references: Vec::new() }
 }

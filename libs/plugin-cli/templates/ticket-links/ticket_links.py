@@ -1,4 +1,4 @@
-"""Finds the numbers of tickets in texts."""
+"""Finds ticket numbers in files."""
 
 import re
 
@@ -6,7 +6,7 @@ from wit_world import Field, File, Findings
 from wit_world.imports import config
 
 TICKET = re.compile(r"\b(\w+)-\d{1,9}\b", re.ASCII)
-MOST = 1000  # fields of a file
+MAX_FIELDS = 1000  # per file
 
 
 class WitWorld:
@@ -17,5 +17,5 @@ class WitWorld:
 
 def findings(text: str, projects: list[str]) -> Findings:
     tickets = sorted({found[0] for found in TICKET.finditer(text) if found[1] in projects})
-    fields = [Field("ticket", ticket) for ticket in tickets[:MOST]]
+    fields = [Field("ticket", ticket) for ticket in tickets[:MAX_FIELDS]]
     return Findings(tags=["has-ticket"] if tickets else [], fields=fields, definitions=[], references=[])
