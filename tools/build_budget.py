@@ -46,7 +46,7 @@ regex-syntax = "=0.8.11"
 # Each edit changes a value, so that the compiler has to generate new code.
 ENGINE_EDIT = ("libs/engine/src/search/candidates.rs", "const UNITS_PER_CHECK: usize = ", "const UNITS_PER_CHECK: usize = 1")
 HANDLER_EDIT = ("libs/http-api/src/health.rs", "charset=utf-8", "charset=UTF-8")
-HANDLER_TEST = "api::health_metrics_and_status"
+HANDLER_TEST = "api::health_metrics_and_status_are_served"
 
 FIRST_RESULT_DEADLINE_SECONDS = 2 * 3600
 

@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_smaller_number_after_a_greater_one_is_late() {
+    fn lower_takeover_number_after_a_higher_one_is_late() {
         let mut seen = TakeoverNumbers::default();
         seen.note(&[batch(&[("a", 5), ("b", 1), ("a", 5), ("a", 9)])]);
         let repos: Vec<_> =
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_first_one_is_compared_with_the_checkpoint() {
+    fn first_change_is_compared_with_the_checkpoint() {
         let checkpoint =
             IngestCheckpoint { takeover: 9, taken_over_at_ms: 1_000_000, ..Default::default() };
         let late = |number, appended_at_ms| {

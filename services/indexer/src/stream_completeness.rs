@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn every_repository_must_be_complete_in_this_very_stream() {
+    fn every_repository_must_be_complete_in_the_current_stream() {
         let check = |checkpoints: &[IngestCheckpoint], expected: Option<&str>| {
             let missing = EmissionSummary::of("new", checkpoints).missing(Needed::Everything);
             assert_eq!(missing.as_deref(), expected, "{checkpoints:?}");
@@ -214,12 +214,12 @@ mod tests {
         check(&[a(), IngestCheckpoint { lost: true, ..b() }], b_is_missing);
         check(&[a(), IngestCheckpoint { removed_at_ms: 1, ..checkpoint("b", "old") }], None);
         check(&[IngestCheckpoint { removed_at_ms: 1, ..a() }], None);
-        // Of a repository that has two, nobody knows which is the later.
+        // If a repository has two checkpoints, their order is unknown.
         check(&[a(), b(), checkpoint("b", "old")], b_is_missing);
     }
 
     #[test]
-    fn a_stream_that_stayed_lacks_only_what_it_lost() {
+    fn unchanged_stream_needs_only_its_lost_records() {
         let lost = || IngestCheckpoint { lost: true, ..checkpoint("a", "log") };
         let new = IngestCheckpoint { at_ms: 0, ..checkpoint("b", "log") };
         let missing = |all: &[_]| EmissionSummary::of("log", all).missing(Needed::LostRecords);
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn what_all_of_them_reach_is_known_by_shard() {
+    fn emitted_ranges_are_combined_by_shard() {
         let mark = |shard, position, start, leader_epoch| {
             let marks = vec![StreamMark { shard, position, leader_epoch, start }];
             IngestCheckpoint { marks, ..checkpoint("a", "new") }

@@ -1,5 +1,5 @@
-//! Queries of death through a query node. Each gets its answer soon after its deadline: complete, partial or
-//! an error. Light queries do not wait for them.
+//! Pathological queries through a query node. Each gets a complete, partial or error response soon
+//! after its deadline. Light queries do not wait for them.
 //!
 //! This is a separate test program because it measures the CPU time of its process, and because it fills the
 //! engine's queue for long searches, which all nodes in a process share.
@@ -24,7 +24,7 @@ use tokio::sync::Mutex;
 
 /// Deadline of each query.
 const DEADLINE_MS: u32 = 100;
-/// Bytes of an address that HTTP accepts.
+/// Maximum length of a URL that the test sends over HTTP, in bytes.
 const MOST_ADDRESS: usize = 60_000;
 
 /// Runs the tests one at a time, because CPU time is measured for the whole process.
@@ -55,7 +55,7 @@ enum End {
     Refused,
 }
 
-/// Asks by HTTP, or in process when the query is too long for an address.
+/// Sends the query over HTTP, or in process if it is too long for a URL.
 async fn end_of(node: &QueryNode, death: &PathologicalQuery) -> End {
     let query = utf8_percent_encode(&death.query, NON_ALPHANUMERIC).to_string();
     if query.len() < MOST_ADDRESS {
@@ -87,7 +87,7 @@ async fn end_of(node: &QueryNode, death: &PathologicalQuery) -> End {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_query_of_death_is_answered() {
+async fn every_pathological_query_gets_a_response() {
     let _alone = RUNNING.lock().await;
     let (_corpus, node) = nasty().await;
     let (mut ends, mut slowest) = ([0; 3], Vec::new());
@@ -111,10 +111,10 @@ async fn every_query_of_death_is_answered() {
     );
 }
 
-/// Runs twice as many deadly searches as the node admits at once. If they kept their permits, light searches
-/// would wait for their deadline, which is five minutes away.
+/// Runs twice as many pathological searches as the node admits at once. If they kept their permits,
+/// light searches would wait for their five-minute deadline.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn light_queries_pass_deadly_ones() {
+async fn light_queries_do_not_wait_for_pathological_ones() {
     let _alone = RUNNING.lock().await;
     let corpus = Corpus::new();
     let line = "ab cd=01;éK a.b(_)".repeat(400_000);
@@ -140,7 +140,7 @@ async fn light_queries_pass_deadly_ones() {
         times[10]
     };
     let eight = futures::future::join_all((0..8).map(deadly));
-    // dropping the deadly ones cancels them
+    // Dropping the pathological searches cancels them.
     let (first, passed) = match futures::future::select(Box::pin(eight), Box::pin(light)).await {
         futures::future::Either::Left((statuses, _)) => (Some(statuses), None),
         futures::future::Either::Right((median, _)) => (None, Some(median)),

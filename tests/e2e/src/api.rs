@@ -7,7 +7,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Longest wait for an answer: longer than any deadline that a test gives to a query.
+/// The request timeout, which exceeds every query deadline in the tests.
 const ANSWER_WITHIN: Duration = Duration::from_secs(180);
 
 /// A client of one address: a query node's, or the balancer's. Cheap to clone.
@@ -24,7 +24,7 @@ impl Api {
         Self::with_headers(base.into(), &[])
     }
 
-    /// The same client, which shows a key or the admin token.
+    /// Returns a client that sends an API key or the admin token.
     pub fn with_token(&self, token: &str) -> anyhow::Result<Self> {
         let api = Self::with_headers(
             self.base.clone(),
@@ -33,7 +33,7 @@ impl Api {
         Ok(Self { token: token.to_owned(), ..api })
     }
 
-    /// The same client, as a proxy that has signed a person in.
+    /// Returns a client that identifies a user with proxy headers.
     pub fn as_person(&self, name: &str, groups: &str) -> anyhow::Result<Self> {
         Self::with_headers(
             self.base.clone(),
@@ -53,7 +53,7 @@ impl Api {
         Ok(Self { base, http: http.default_headers(all).build()?, token: String::new() })
     }
 
-    /// Any request. Redirects are not followed.
+    /// Builds a request. Redirects are not followed.
     pub fn request(&self, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
         self.http.request(method, self.url(path, &[]))
     }
@@ -65,12 +65,12 @@ impl Api {
         command.kill_on_drop(true).output().await.context("run ax")
     }
 
-    /// Where it asks.
+    /// Returns the server's base URL.
     pub fn base(&self) -> &str {
         &self.base
     }
 
-    /// A GET; status and JSON body, whatever the status.
+    /// Sends a GET request, and returns the status and the JSON body, even for an error.
     pub async fn get(&self, path: &str, query: &[(&str, &str)]) -> anyhow::Result<(u16, Value)> {
         let answer = self.http.get(self.url(path, query)).send().await?;
         let (status, text) = (answer.status().as_u16(), answer.text().await?);
@@ -78,7 +78,8 @@ impl Api {
         Ok((status, body))
     }
 
-    /// A GET whose body is not made a JSON tree, which for a large answer would take gigabytes.
+    /// Sends a GET request without parsing the body, because a large response could take gigabytes
+    /// as a JSON tree.
     pub async fn get_text(
         &self,
         path: &str,
@@ -88,7 +89,7 @@ impl Api {
         Ok((answer.status().as_u16(), answer.text().await?))
     }
 
-    /// A GET that must answer 200.
+    /// Sends a GET request that must return 200.
     pub async fn get_ok(&self, path: &str, query: &[(&str, &str)]) -> anyhow::Result<Value> {
         match self.get(path, query).await? {
             (200, body) => Ok(body),
@@ -96,13 +97,13 @@ impl Api {
         }
     }
 
-    /// A search; `options` as the API names them, as in `("wait_for", token)`.
+    /// Searches with additional API parameters, such as `("wait_for", token)`.
     pub async fn search(&self, q: &str, options: &[(&str, &str)]) -> anyhow::Result<Value> {
         let query = [&[("q", q)], options].concat();
         self.get_ok("/api/v1/search", &query).await
     }
 
-    /// A search of everything that matches, which must be complete.
+    /// Returns all matches. The response must be complete.
     pub async fn search_all(&self, q: &str) -> anyhow::Result<Value> {
         let answer = self.search(q, &[("all", "true")]).await?;
         let summary = &answer["summary"];
@@ -137,7 +138,7 @@ impl Api {
         Ok(())
     }
 
-    /// One repository.
+    /// Returns a repository's details.
     pub async fn repo(&self, name: &str) -> anyhow::Result<Value> {
         self.get_ok(&repo_path(name), &[]).await
     }
@@ -162,7 +163,8 @@ impl Api {
         documents_of(&self.search_all("repo:*").await?)
     }
 
-    /// As [`documents`](Self::documents), but the answer may say that the stream is away.
+    /// Like [`documents`](Self::documents), but allows the response to report an unavailable
+    /// stream.
     pub async fn documents_without_stream(&self) -> anyhow::Result<Documents> {
         let answer = self.search("repo:*", &[("all", "true")]).await?;
         let summary = &answer["summary"];
@@ -221,8 +223,8 @@ pub(crate) fn is_complete_except(summary: &Value, codes: &[&str]) -> bool {
     summary["partial"] == false || gaps.is_some_and(|gaps| gaps.iter().all(is_allowed))
 }
 
-/// Whether all that the answer lacks are changes that cannot be read, since the stream is away. Answers say so after
-/// 15 s, and on a busy machine Kafka takes longer to start again. The same applies to ingest, after 30 s.
+/// Checks whether the only gaps come from an unavailable stream or ingest. Responses report these
+/// after 15 s and 30 s, and a restart can take longer on a busy machine.
 pub(crate) fn stream_is_away(summary: &Value) -> bool {
     let says_so = |missing: &Value| {
         let reason = missing["reason"].as_str().unwrap_or_default();

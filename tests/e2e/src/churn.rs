@@ -1,4 +1,4 @@
-//! Repositories that keep changing: files come, change and go, on branches that come and go.
+//! Continuously adds, changes and deletes files and branches in test repositories.
 
 use crate::{Documents, GitRepo};
 use anyhow::Context as _;
@@ -6,11 +6,11 @@ use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use std::time::Duration;
 use tokio::{sync::watch, task::JoinHandle};
 
-/// Between two commits. More would measure git rather than the cluster.
+/// The interval between commits. A higher rate would load git more than the cluster.
 const PACE: Duration = Duration::from_millis(200);
-/// Files per repository and branch at most; beyond that they are deleted rather than added.
+/// Maximum number of files on a branch. At this limit, commits delete files instead of adding them.
 const MAX_FILES: usize = 60;
-/// Branches beside `main` at most.
+/// Maximum number of branches other than `main`.
 const MAX_BRANCHES: usize = 3;
 
 /// Commits to repositories in turn until stopped. The same seed makes the same changes.
@@ -19,7 +19,7 @@ pub struct Churn {
     task: JoinHandle<anyhow::Result<State>>,
 }
 
-/// Repositories and where their history stands.
+/// The repositories and their current state.
 pub struct State {
     repos: Vec<GitRepo>,
     branches: Vec<Vec<String>>,
@@ -43,7 +43,7 @@ impl State {
         self.num_commits
     }
 
-    /// What an index of all of them must hold.
+    /// Returns the documents that an index of all repositories must contain.
     pub async fn documents(&self) -> anyhow::Result<Documents> {
         let mut all = Documents::default();
         for repo in &self.repos {
@@ -99,7 +99,7 @@ impl State {
                 let gone = files.swap_remove(self.random.random_range(0..files.len()));
                 repo.remove(&gone)?;
             }
-            // Few names, so that a file that was deleted comes back under the same key.
+            // Use few names, so that deleted files are recreated under the same key.
             let path = format!(
                 "src/part{}/file{}.txt",
                 self.random.random_range(0..4),
@@ -115,13 +115,13 @@ impl State {
 }
 
 impl Churn {
-    /// Goes on from `state`.
+    /// Starts committing from `state`.
     pub fn start(state: State) -> Self {
         let (stop, stopped) = watch::channel(false);
         Self { stop, task: tokio::spawn(run(state, stopped)) }
     }
 
-    /// Stops after the commit in hand.
+    /// Stops after the current commit.
     pub async fn stop(self) -> anyhow::Result<State> {
         self.stop.send_replace(true);
         self.task.await.context("the committing task")?

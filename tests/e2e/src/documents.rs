@@ -1,10 +1,10 @@
-//! What an index holds, in the form in which its sources are compared: git, the change stream, the
-//! segments, the API.
+//! A common representation for comparing the documents in git, the change stream, the segments and
+//! the API.
 
 use anyhow::ensure;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Most differences that an error lists.
+/// Maximum number of differences that an error lists.
 const SHOWN: usize = 12;
 
 /// A file of a repository.
@@ -16,19 +16,19 @@ pub struct Key {
     pub path: String,
 }
 
-/// The blobs that a path shows, in hex, and the branches that show each.
+/// A path's blob IDs in hex, each with the branches that contain it.
 pub type Versions = BTreeMap<String, BTreeSet<String>>;
 
 /// Every path with its versions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Documents {
-    /// By repository and path; no path without versions.
+    /// The versions by repository and path. Every path has at least one version.
     pub files: BTreeMap<Key, Versions>,
 }
 
 impl Documents {
-    /// Adds one version. An error when that blob stands there already: an index that shows a version
-    /// twice is wrong, and a map would hide it.
+    /// Adds a version. Fails on a duplicate blob, because the map would otherwise hide a duplicate
+    /// in the index.
     pub fn add(
         &mut self,
         key: Key,
@@ -51,7 +51,7 @@ impl Documents {
         Ok(())
     }
 
-    /// An error that lists differences, unless `found` equals these.
+    /// Fails with a list of differences unless `found` equals `self`.
     pub fn expect(&self, what: &str, found: &Self) -> anyhow::Result<()> {
         let keys: BTreeSet<&Key> = self.files.keys().chain(found.files.keys()).collect();
         let differ = |key: &&&Key| self.files.get(*key) != found.files.get(*key);

@@ -1,4 +1,5 @@
-//! Computes what an index has to hold, from the change stream, and what it holds, from the segments.
+//! Computes the expected documents from the change stream, and the actual documents from the
+//! segments.
 
 use crate::{Documents, documents::Key};
 use anyhow::{Context as _, ensure};
@@ -16,8 +17,8 @@ use std::{
 const READ: ReadLimits =
     ReadLimits { max_records: 10_000, max_bytes: 16 << 20, max_wait: Duration::from_secs(2) };
 
-/// Reads the whole stream and folds it: the last change of each key counts. Records that do not
-/// decode or stand in the wrong partition are passed over, as the indexers do.
+/// Replays the whole stream, keeping the last change of each key. Like an indexer, it skips
+/// undecodable and misrouted records.
 pub async fn stream(log: &dyn ChangeLog) -> anyhow::Result<Documents> {
     let mut all = Documents::default();
     for shard in (0..log.partitions()).map(ShardId) {
@@ -43,7 +44,7 @@ async fn partition(log: &dyn ChangeLog, shard: ShardId) -> anyhow::Result<Docume
     Ok(fold.documents())
 }
 
-/// Whether some spread of its repository puts the change where it stands.
+/// Checks whether any spread of the repository routes the change to this partition.
 fn belongs(shards: u32, shard: ShardId, change: &Change) -> bool {
     let router = Router::new(shards);
     matches!(&change.body, ChangeBody::DeleteRepository)
@@ -58,7 +59,7 @@ async fn read(reader: &mut dyn LogReader) -> anyhow::Result<Vec<Record>> {
     Ok(batch.records)
 }
 
-/// What one partition says so far.
+/// The replayed state of one partition.
 #[derive(Default)]
 struct Fold {
     files: BTreeMap<Key, Vec<FileVersion>>,
@@ -96,7 +97,7 @@ impl Fold {
     }
 }
 
-/// The branches that show a version, by what the record of its repository says of additions since.
+/// Returns a version's branches, including those that the repository's record has added since.
 fn branches_now(version: FileVersion, info: Option<&RepositoryInfo>) -> BTreeSet<String> {
     match info.and_then(|info| info.containing_branches(&version.branches, version.as_of)) {
         Some(shown) => shown.into_iter().map(str::to_owned).collect(),
@@ -104,9 +105,9 @@ fn branches_now(version: FileVersion, info: Option<&RepositoryInfo>) -> BTreeSet
     }
 }
 
-/// Reads the segments of each shard's newest manifest and lists their live documents. `cache` keeps
-/// the segments for the next call. Each shard's chain is checked from its oldest link kept: ranges
-/// contiguous per stream and rebuild, epochs never back, one writer per epoch (I3, I4).
+/// Lists the live documents in each shard's newest manifest, and caches the segments in `cache`.
+/// Also checks the retained manifest chain: ranges are contiguous for each stream and rebuild,
+/// epochs never decrease, and each epoch has one writer (I3, I4).
 pub async fn index(
     store: &Store,
     generation: Generation,

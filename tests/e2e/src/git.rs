@@ -17,7 +17,8 @@ pub struct GitRepo {
 }
 
 impl GitRepo {
-    /// Makes an empty one at `path` whose branch is `main`; `name` is what the cluster calls it.
+    /// Creates an empty repository at `path` with the branch `main`. `name` is its name in the
+    /// cluster.
     pub async fn init(path: impl Into<PathBuf>, name: &str) -> anyhow::Result<Self> {
         let repo = Self { path: path.into(), name: name.to_owned() };
         fs::create_dir_all(&repo.path)?;
@@ -27,12 +28,12 @@ impl GitRepo {
         Ok(repo)
     }
 
-    /// Where it is.
+    /// Returns the path of the work tree.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// What the cluster calls it.
+    /// Returns the repository's name in the cluster.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -61,7 +62,7 @@ impl GitRepo {
         self.git(&["checkout", "--quiet", branch]).await.map(drop)
     }
 
-    /// Makes a branch where the work tree stands, and checks it out.
+    /// Creates a branch at HEAD, and checks it out.
     pub async fn branch(&self, branch: &str) -> anyhow::Result<()> {
         self.git(&["checkout", "--quiet", "-b", branch]).await.map(drop)
     }
@@ -77,7 +78,7 @@ impl GitRepo {
         Ok(listed.split_terminator('\0').map(str::to_owned).collect())
     }
 
-    /// What an index of every branch must hold.
+    /// Returns the documents that an index of all branches must contain.
     pub async fn documents(&self) -> anyhow::Result<Documents> {
         let branches =
             self.git(&["for-each-ref", "--format=%(refname:short)", "refs/heads"]).await?;
@@ -95,7 +96,7 @@ impl GitRepo {
         Ok(Documents { files: shown })
     }
 
-    /// Runs git in the repository, away from the settings of this machine, and returns its output.
+    /// Runs git in the repository without the machine's configuration, and returns its output.
     pub async fn git(&self, args: &[&str]) -> anyhow::Result<String> {
         let mut git = Command::new("git");
         git.args(args).current_dir(&self.path).env("GIT_CONFIG_GLOBAL", "/dev/null");

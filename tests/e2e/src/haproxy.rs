@@ -6,17 +6,19 @@ use std::{fmt::Write as _, fs, path::Path, time::Duration};
 
 const INSTALL_WITHIN: Duration = Duration::from_secs(300);
 
-/// How much the balancer does about nodes that go away.
+/// How the load balancer handles failed nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Care {
-    /// What it does by itself: a check each two seconds, three of which must fail, and no request is asked again.
+    /// HAProxy's defaults: a health check every two seconds, removal after three failures, and no
+    /// retries.
     Plain,
-    /// As in `tests/cluster/cluster.sh`: a node that refuses a connection is out at once, and a request that got no
-    /// answer from it is asked again at another.
+    /// As in `tests/cluster/cluster.sh`: a node that refuses a connection is removed immediately,
+    /// and unanswered requests are retried on another node.
     Eager,
 }
 
-/// Starts the balancer on `port` before `servers`, with its configuration in `folder`. Installs it if it is missing.
+/// Starts HAProxy on `port` in front of `servers`, with its configuration in `folder`. Installs it
+/// if necessary.
 pub async fn start(
     care: Care,
     port: u16,

@@ -1,6 +1,6 @@
-//! Real clusters for tests: every part a process of its own, real git repositories that keep
-//! changing, and what the index must be equal to. The main types are [`Cluster`], [`Api`] and
-//! [`Documents`]; servers and processes come from `ax-harness`. `tests/` has what must hold.
+//! Support for end-to-end tests: clusters of real processes, changing git repositories, and the
+//! expected index contents. The main types are [`Cluster`], [`Api`] and [`Documents`]. Servers and
+//! processes come from `ax-harness`, and the tests are in `tests/`.
 
 pub mod api;
 pub mod ax;

@@ -1,4 +1,4 @@
-//! The page of metrics, and what a process shows.
+//! Compares a process's metrics with the metrics reference.
 
 use anyhow::{Context as _, ensure};
 use std::{
@@ -10,7 +10,7 @@ use std::{
 /// Labels that Prometheus' text format itself adds to histograms.
 const OF_THE_FORMAT: [&str; 2] = ["le", "quantile"];
 
-/// A metric as the page has it.
+/// A documented metric.
 #[derive(Debug)]
 struct Row {
     kind: String,
@@ -32,8 +32,8 @@ impl Page {
         Ok(Self(rows))
     }
 
-    /// Checks that everything that a process of `role` shows of ours is on the page, as it is there;
-    /// returns the names.
+    /// Checks that each of our metrics that `role` exports matches its documentation, and returns
+    /// the names.
     pub fn check(&self, role: &str, shown: &str) -> anyhow::Result<BTreeSet<String>> {
         let mut names = BTreeSet::new();
         for line in shown.lines() {

@@ -1,5 +1,4 @@
-//! A collector of spans: the service of the OpenTelemetry protocol over gRPC, on a real socket. It can
-//! be made to hold its answers back, as one that is overloaded does.
+//! An OTLP span collector on a real gRPC socket. It can delay its responses to simulate overload.
 
 use anyhow::{Context as _, ensure};
 use ax_harness::{Authority, eventually};
@@ -24,13 +23,13 @@ use tonic::{
     transport::{Certificate, Identity, Server, ServerTlsConfig},
 };
 
-/// Longest wait for spans: they are sent once per second.
+/// How long to wait for spans, which are exported once per second.
 const SENT_WITHIN: Duration = Duration::from_secs(180);
 
 /// A span as it was received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Span {
-    /// What it is.
+    /// The span's name.
     pub name: String,
     /// Its trace, in hex.
     pub trace: String,
@@ -38,9 +37,9 @@ pub struct Span {
     pub id: String,
     /// The parent's id, in hex; empty for a root.
     pub parent: String,
-    /// `service.name` and `service.instance.id` of the process that sent it.
+    /// The sender's `service.name`.
     pub service: String,
-    /// As above.
+    /// The sender's `service.instance.id`.
     pub node: String,
     /// Its attributes, as text.
     pub attributes: BTreeMap<String, String>,
@@ -70,7 +69,7 @@ impl Collector {
         Self::serve(Server::builder(), "http", port).await
     }
 
-    /// Listens with TLS, for clients with a certificate of this authority.
+    /// Listens with TLS, and requires client certificates from this CA.
     pub async fn start_secure(authority: &Authority) -> anyhow::Result<Self> {
         let files = authority.sign("collector", &["127.0.0.1"])?;
         let tls = ServerTlsConfig::new()
@@ -96,7 +95,7 @@ impl Collector {
         &self.address
     }
 
-    /// From now on, answers are held back; or not any more.
+    /// Starts or stops withholding responses.
     pub fn hold(&self, holds: bool) {
         self.holds.send_replace(holds);
     }
@@ -133,7 +132,7 @@ impl Drop for Collector {
     }
 }
 
-/// The spans of one trace, as far as they have come.
+/// The spans of one trace that have arrived so far.
 #[derive(Debug, Clone)]
 pub struct Trace {
     /// Its id, in hex.
@@ -155,7 +154,7 @@ impl Trace {
         Ok(found[0])
     }
 
-    /// The trace as a tree, for a person.
+    /// Formats the trace as a tree.
     pub fn picture(&self) -> String {
         let mut text = format!("trace {}\n", self.id);
         let is_root = |span: &&Span| !self.spans.iter().any(|other| other.id == span.parent);

@@ -1,4 +1,4 @@
-//! Queries that never stop: what users see while processes die.
+//! Sends queries continuously, to detect failures that users would see while processes are killed.
 
 use crate::{Api, api::stream_is_away};
 use anyhow::ensure;
@@ -12,14 +12,14 @@ use std::{
 };
 use tokio::task::JoinSet;
 
-/// Between two queries of one client: on few cores, the cluster needs most of the time itself.
+/// The pause between one client's queries, which leaves most of the CPU to the cluster.
 const PAUSE: Duration = Duration::from_millis(100);
-/// Clients at once.
+/// The number of concurrent clients.
 const CLIENTS: usize = 2;
 /// The deadline of each query. It catches a query that hangs, not one that is slow under load.
 const TIMEOUT: &str = "30s";
 
-/// Asks the same question again and again, whose answer is known, until dropped.
+/// Repeats a query with a known result until it is dropped.
 pub struct Probe {
     seen: Arc<Seen>,
     _clients: JoinSet<()>,
@@ -33,8 +33,8 @@ struct Seen {
 }
 
 impl Probe {
-    /// Asks `q`, which exactly `num_files` files match, at `api`. Every node behind `api` must show them already: without
-    /// a version token, one may be a moment behind another.
+    /// Starts sending `q`, which must match `num_files` files. Every node behind `api` must already
+    /// have these files, because the probe sends no version token.
     pub fn start(api: &Api, q: &str, num_files: u64) -> Self {
         Self::start_allowing(api, q, num_files, &[])
     }
@@ -69,7 +69,7 @@ impl Probe {
         Ok(())
     }
 
-    /// Waits until `num` more queries are answered: the way to let the world go on for a moment.
+    /// Waits for `num` more responses. Tests use this instead of sleeping.
     pub async fn answers_more(&self, num: u64) -> anyhow::Result<()> {
         let goal = self.answered() + num;
         eventually(Duration::from_secs(180), &format!("{num} more answers"), async || {

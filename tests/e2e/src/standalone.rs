@@ -9,9 +9,9 @@ use std::{
     time::Duration,
 };
 
-/// A cold start of a debug build on a machine that compiles beside it.
+/// The deadline for a cold start of a debug build on a busy machine.
 const READY_WITHIN: Duration = Duration::from_secs(180);
-/// An import of a few thousand files on the same machine.
+/// The deadline for importing a few thousand files on a busy machine.
 const IMPORTED_WITHIN: Duration = Duration::from_secs(360);
 
 /// A standalone server, killed on drop.
@@ -30,7 +30,7 @@ impl Standalone {
         Ok(server)
     }
 
-    /// Starts one with variables, and does not wait for it.
+    /// Starts a server with environment variables, without waiting until it is ready.
     pub async fn spawn(
         data: &Path,
         repos: &[&Path],
@@ -39,7 +39,7 @@ impl Standalone {
         let address = format!("127.0.0.1:{}", free_port()?);
         let mut spec = Spec::new("ax serve", ax::binary().await?).arg("serve");
         spec = spec.arg("--data").arg(data).args(["--listen", &address]);
-        // Its gRPC service needs no fixed port, and tests run beside one another.
+        // Tests run in parallel, so the gRPC service must not use a fixed port.
         spec = spec.env("AX_QUERY__GRPC_LISTEN", "127.0.0.1:0");
         // Under load, the default of 10 s could make a result partial.
         spec = spec.env("AX_QUERY__TIMEOUT_MS", "60000");
@@ -59,7 +59,7 @@ impl Standalone {
         self.process.wait_for_http(&url, READY_WITHIN).await.map(drop)
     }
 
-    /// The same server, dead and started again.
+    /// Kills the server and starts it again.
     pub async fn kill_and_restart(&mut self) -> anyhow::Result<()> {
         self.process.restart()?;
         self.ready().await
@@ -122,12 +122,12 @@ impl Standalone {
         ax::client(self.api.base(), args).await
     }
 
-    /// What it logged since it was last started.
+    /// Returns the log since the last start.
     pub fn log(&self) -> anyhow::Result<String> {
         self.process.log()
     }
 
-    /// An error when a thread of it has panicked.
+    /// Fails if any thread of the server has panicked.
     pub fn no_panics(&self) -> anyhow::Result<()> {
         let log = self.process.log()?;
         ensure!(!log.contains("panicked at"), "{}", self.process.log_tail());

@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_batch_copies_what_local_segments_know() {
+    async fn batch_copies_definitions_from_local_segments() {
         let (folder, beside) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let (one, two) = (file("one.rs", 1), file("two.rs", 2));
         assert!(
@@ -148,7 +148,7 @@ mod tests {
         let both = built(folder.path(), renamed(), known.of(&of)).await;
         assert_eq!((both.extraction.parsed.num, both.extraction.reused.num), (0, 2));
 
-        // One is deleted, and one lies in another role's folder now.
+        // One segment is deleted, and another has moved to another role's directory.
         let theirs = local_folder(beside.path(), of.generation, of.shard);
         std::fs::create_dir_all(&theirs).unwrap();
         std::fs::rename(&first.path, theirs.join(first.path.file_name().unwrap())).unwrap();

@@ -153,7 +153,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn two_culprits_among_many_are_found_and_order_is_kept() {
+    fn two_failing_changes_are_isolated_and_order_is_kept() {
         let text = |i: usize| if i == 3 || i == 70 { "panic" } else { "fine" };
         let ops: Vec<_> = (0..100).map(|i| put(&format!("{i:03}"), text(i))).collect();
         let all = paths(&ops);
@@ -176,7 +176,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_full_disk_is_nobodys_fault() {
+    fn full_disk_is_not_blamed_on_a_change() {
         let full = |_: &[Planned]| -> Result<(), _> {
             Err(IndexerError::Scratch(std::io::ErrorKind::StorageFull.into()))
         };
@@ -184,7 +184,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn when_everything_fails_nothing_is_set_aside() {
+    fn nothing_is_quarantined_if_every_change_fails() {
         let ops = (0..100).map(|i| put(&i.to_string(), "")).collect();
         let broken = |_: &[Planned]| -> Result<(), _> { Err(IndexerError::Panicked("x".into())) };
         assert!(build(ops, &broken).is_err());

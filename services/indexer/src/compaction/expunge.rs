@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn the_worst_is_written_anew_and_what_is_clean_is_noted() {
+    fn segment_with_most_dead_documents_is_rewritten_and_clean_ones_are_recorded() {
         check(&[24, 25, 90, 30], &[0, 1, 2, 3], Some(2), &[0]);
         check(&[24, 25, 90, 30], &[0, 1, 3], Some(3), &[0]);
         check(&[24, 25, 90, 30], &[0, 1], Some(1), &[0]);

@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn merges_do_not_wait_for_what_is_parsed() {
+    fn merges_do_not_wait_for_parsing() {
         for (text, expected) in [
             ("", None),
             ("5 5", None),
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_merge_wants_is_parsed_the_smallest_first() {
+    fn unmerged_segments_are_parsed_smallest_first() {
         for (text, expected) in [
             ("", None),
             ("99 20", None),
@@ -139,16 +139,16 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_merged_is_parsed() {
+    fn unmergeable_segment_is_parsed() {
         let (entries, _) = segments("99* 5* 5 5");
         let found =
             next_to_parse(&entries, &POLICY, |it| it.num_unparsed > 0, |id| id.0 == "2", |_| false);
         assert_eq!(found, Some(1), "not before the merge is tried again");
     }
 
-    /// Merges and parses side by side, each ending at a time that the seed decides.
+    /// Merges and parses run concurrently, and the seed decides when each finishes.
     #[test]
-    fn it_comes_to_an_end_with_everything_parsed() {
+    fn planning_terminates_with_every_segment_parsed() {
         for seed in 0..300u64 {
             let text: Vec<String> = (0..30u64)
                 .map(|i| format!("{}{}", (seed * 31 + i * 17) % 60 + 1, ["", "*"][i as usize % 2]))

@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_that_failed_makes_its_new_neighbours_wait_as_long() {
+    fn backoff_of_a_failed_segment_applies_to_its_new_neighbours() {
         let (mut backoff, now) = (RetryBackoff::default(), Instant::now());
         backoff.add_failure(&ids(&["a", "b"]), now);
         let later = now + Duration::from_secs(1);

@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_worker_that_ends_leaves_the_files_of_the_next_under_its_epoch() {
+    async fn exiting_worker_keeps_the_files_of_a_successor_with_the_same_epoch() {
         let (root, policy) = (tempfile::tempdir().unwrap(), MergePolicy::default());
         let place = (Generation(1), ShardId(0), Epoch(1));
         let fresh = || Scratch::fresh(root.path(), place, &policy, LocalSegmentSources::default());

@@ -92,7 +92,7 @@ fn a_deletion_replaces_what_came_before_it_and_a_put_replaces_the_deletion() {
 }
 
 #[test]
-fn a_repositorys_deletion_drops_what_came_before_and_nothing_after() {
+fn repository_deletion_drops_only_earlier_changes() {
     let gone = change(DocKey::for_repo(repo("r")), ChangeBody::DeleteRepository);
     let other = change(key("s", "x"), ChangeBody::Delete);
     let folded = folded(&[put("a", "1"), other, gone, put("b", "2")]);
@@ -101,7 +101,7 @@ fn a_repositorys_deletion_drops_what_came_before_and_nothing_after() {
 }
 
 #[test]
-fn what_does_not_decode_is_set_aside_and_the_rest_goes_on() {
+fn undecodable_record_is_quarantined_and_the_rest_are_applied() {
     let broken = Record {
         offset: Offset(10),
         key: Bytes::from_static(b"no separator"),
@@ -119,7 +119,7 @@ fn what_does_not_decode_is_set_aside_and_the_rest_goes_on() {
 }
 
 #[test]
-fn a_key_of_another_shard_is_set_aside() {
+fn key_of_another_shard_is_quarantined() {
     // A repository's own key is at its home shard under every spread.
     let router = Router::new(4);
     let home = router.home_of_repo(&repo("r"));

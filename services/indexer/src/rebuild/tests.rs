@@ -66,7 +66,8 @@ fn check(manifest: &Manifest, wanted: u64, resumed: Result<(), LogError>, expect
     check_after(Some(0), manifest, wanted, resumed, expected);
 }
 
-/// Checks the decision after the shard said what is missing, when the request `before_loss` was open.
+/// Checks the decision after the shard has reported a loss while the request `before_loss` was
+/// pending.
 #[track_caller]
 fn check_after(
     before_loss: Option<u64>,
@@ -92,7 +93,7 @@ fn check_after(
 }
 
 #[test]
-fn a_shard_that_can_go_on_does() {
+fn healthy_shard_continues_reading() {
     check(&manifest(0, None), 0, Ok(()), "read");
     check(&manifest(3, None), 3, Ok(()), "read"); // the request is fulfilled
     check(&manifest(3, None), 2, Ok(()), "read");
@@ -100,7 +101,7 @@ fn a_shard_that_can_go_on_does() {
 }
 
 #[test]
-fn a_request_begins_a_rebuild_once_whatever_the_stream_says() {
+fn request_starts_one_rebuild_in_any_stream_state() {
     check(&manifest(0, None), 1, Ok(()), "begin 1");
     check(&manifest(0, None), 1, Err(recreated()), "begin 1");
     check(&manifest(4, None), 9, Err(forgotten()), "begin 9");
@@ -111,7 +112,7 @@ fn a_request_begins_a_rebuild_once_whatever_the_stream_says() {
 /// A rebuild does not silently drop the documents of a repository whose source can no longer be
 /// read.
 #[test]
-fn nothing_that_only_the_index_has_is_dropped_unasked() {
+fn rebuild_drops_no_unrecoverable_documents_without_consent() {
     let (idle, under_way) = (serving(manifest(0, None)), serving(manifest(4, under_way(5, 2, 2))));
     let end = Offset(7);
     let cut = LogError::Truncated { partition: ShardId(0), position: Offset(100), end };
@@ -128,7 +129,7 @@ fn nothing_that_only_the_index_has_is_dropped_unasked() {
 }
 
 #[test]
-fn what_reached_its_target_is_served() {
+fn rebuild_is_activated_at_its_target() {
     check(&manifest(0, under_way(1, 20, 20)), 0, Ok(()), "activate");
     check(&manifest(0, under_way(1, 0, 0)), 1, Ok(()), "activate");
     let away = LogError::Unavailable("away".into());
@@ -138,7 +139,7 @@ fn what_reached_its_target_is_served() {
 /// A rebuild restarts if the changes after its target cannot be read, because it could never be
 /// activated.
 #[test]
-fn a_rebuild_that_cannot_read_on_past_its_target_begins_again() {
+fn rebuild_restarts_if_changes_after_its_target_are_unreadable() {
     let past = serving(manifest(0, under_way(1, 21, 20)));
     let cut = LogError::Truncated { partition: ShardId(0), position: Offset(21), end: Offset(20) };
     check(&past, 1, Err(cut), "begin 2 once log is filled");
@@ -146,14 +147,14 @@ fn a_rebuild_that_cannot_read_on_past_its_target_begins_again() {
 }
 
 #[test]
-fn forgotten_deletions_begin_a_rebuild_and_drop_one_that_missed_them() {
+fn compacted_deletions_start_or_restart_a_rebuild() {
     check(&manifest(0, None), 0, Err(forgotten()), "begin 1");
     check(&manifest(4, None), 2, Err(forgotten()), "begin 5");
     check(&manifest(4, under_way(7, 5, 20)), 7, Err(forgotten()), "begin 8");
 }
 
 #[test]
-fn nothing_else_begins_by_itself() {
+fn unreadable_or_unavailable_stream_starts_no_rebuild() {
     let reason = "no permission".to_owned();
     let unreadable = LogError::Unreadable { partition: ShardId(0), position: Offset(100), reason };
     for error in [unreadable, LogError::Unavailable("away".into())] {
@@ -163,7 +164,7 @@ fn nothing_else_begins_by_itself() {
 }
 
 #[test]
-fn where_the_stream_lost_records_positions_go_on_elsewhere() {
+fn lost_records_cause_a_resume_or_a_rebuild() {
     let (partition, position) = (ShardId(0), Offset(100));
     let cut = LogError::Truncated { partition, position, end: Offset(7) };
     let range = |start, end| LogError::OutOfRange {
@@ -175,7 +176,7 @@ fn where_the_stream_lost_records_positions_go_on_elsewhere() {
     for (error, alone, rebuilding) in [
         (cut, "resume 7", "begin 2 once log is filled"),
         (range(200, 300), "resume 200", "begin 2 once log is filled"),
-        // Nobody knows where it was cut.
+        // The truncation point is unknown.
         (range(0, 50), "begin 1 once log is filled", "begin 2 once log is filled"),
     ] {
         check(&serving(manifest(0, None)), 0, Err(error.clone()), alone);
@@ -219,7 +220,7 @@ fn while_rebuilding_only_the_rebuild_grows() {
 }
 
 #[test]
-fn the_moment_of_completeness_grows_and_is_never_ahead() {
+fn completeness_time_is_monotonic_and_never_in_the_future() {
     let opened = Opened { log_id: "log".into(), at_ms: 70, leader_epoch: Some(5) };
     let check = |log_id: &str, appended_at_ms, expected| {
         let mut next = Manifest { log_id: log_id.into(), ..manifest(0, None) };

@@ -173,7 +173,7 @@ mod tests {
 
     /// Hints are coalesced, because one write per manifest would fill etcd's quota.
     #[tokio::test]
-    async fn many_hints_are_few_writes_and_the_last_one_is_written() {
+    async fn hints_are_coalesced_and_the_last_is_written() {
         let (store, _folder) = store().await;
         let cluster = Cluster::new(store.clone());
         let before = store.list("").await.unwrap().revision;
@@ -231,9 +231,9 @@ mod tests {
         until(&cluster, |stored| *stored == later).await;
     }
 
-    /// Also for a shard that has no other news.
+    /// The warning is written even if nothing else about the shard has changed.
     #[tokio::test]
-    async fn a_warning_is_in_the_hint_until_it_is_mended() {
+    async fn warning_stays_in_the_hint_until_it_is_resolved() {
         let (store, _folder) = store().await;
         let cluster = Cluster::new(store);
         let (warn, warning) = watch::channel(String::new());

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lag_is_as_old_as_what_waits() {
+    fn lag_is_the_age_of_the_pending_records() {
         let clock = LagClock::default();
         let look = |position, now_ms| clock.look(Offset(position), Offset(100), now_ms);
         clock.applied(1_000);

@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn changes_wait_for_as_long_as_the_position_stays() {
+    fn stall_time_grows_until_the_position_advances() {
         let (mut timer, start) = (StallTimer::default(), Instant::now());
         let mut look = |position, end, seconds| {
             let now = start + Duration::from_secs(seconds);

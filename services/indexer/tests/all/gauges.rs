@@ -1,11 +1,11 @@
-//! What a process shows of its shards, and for how long.
+//! The values and the lifetime of an indexer's shard gauges.
 
 use crate::support::{DEADLINE, Fixture, put};
 use anyhow::{Context, Result, ensure};
 use ax_harness::eventually;
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 
-/// The value of a gauge of the shard; not a number once it is off the page.
+/// Returns the value of a shard's gauge, or NaN if it is no longer exported.
 fn gauge(metrics: &PrometheusHandle, name: &str) -> Result<f64> {
     let (page, start) = (metrics.render(), format!("{name}{{shard=\"0\"}} "));
     let value = page.lines().find_map(|line| line.strip_prefix(&start));
@@ -15,7 +15,7 @@ fn gauge(metrics: &PrometheusHandle, name: &str) -> Result<f64> {
 /// A stale gauge would keep its alert firing. The test runs on one thread, because the recorder is
 /// thread-local.
 #[tokio::test]
-async fn the_gauges_of_a_shard_that_moved_away_are_gone() -> Result<()> {
+async fn gauges_are_removed_when_a_shard_is_reassigned() -> Result<()> {
     let recorder = PrometheusBuilder::new().build_recorder();
     let (metrics, _guard) = (recorder.handle(), metrics::set_default_local_recorder(&recorder));
     let fixture = Fixture::new().await?;
@@ -44,7 +44,7 @@ async fn the_gauges_of_a_shard_that_moved_away_are_gone() -> Result<()> {
 
 /// The batches of a rebuild do not count as late pushes, which would trigger an alert.
 #[tokio::test]
-async fn a_rebuild_is_no_late_push() -> Result<()> {
+async fn rebuild_does_not_count_as_a_late_push() -> Result<()> {
     let recorder = PrometheusBuilder::new().build_recorder();
     let (metrics, _guard) = (recorder.handle(), metrics::set_default_local_recorder(&recorder));
     let fixture = Fixture::new().await?;

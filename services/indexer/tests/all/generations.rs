@@ -1,4 +1,4 @@
-//! A second generation: how it begins, and that it lets the one that is served go first.
+//! Starting a second generation, and giving priority to the serving generation.
 
 use crate::support::{DEADLINE, Fixture, SHARD, delete, faulty_world, put, set};
 use anyhow::{Context, Result, ensure};
@@ -75,7 +75,7 @@ async fn start_second(fixture: &Fixture, entry: GenerationEntry) -> Result<()> {
     Ok(())
 }
 
-/// The head of a shard of the second generation once it is at `end`, and what it serves.
+/// Waits until a shard of the second generation reaches `end`, and returns its head and contents.
 async fn second_at(fixture: &Fixture, shard: u32, end: Offset) -> Result<(Arc<Link>, Snapshot)> {
     let store = fixture.sound.shard(SECOND, ShardId(shard));
     let head = eventually(DEADLINE, "the second generation catches up", async || {
@@ -91,7 +91,7 @@ async fn second_at(fixture: &Fixture, shard: u32, end: Offset) -> Result<(Arc<Li
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn shards_begin_with_the_old_segments_and_read_on_behind_them() -> Result<()> {
+async fn new_shards_start_from_old_segments_and_resume_at_their_position() -> Result<()> {
     let mut fixture = Fixture::new().await?;
     fixture.max_batch_records = 2; // from the stream, a shard would need a link for each two
     fixture.assign("a", 1).await?;
@@ -137,7 +137,7 @@ async fn shards_begin_with_the_old_segments_and_read_on_behind_them() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_generation_of_a_later_release_is_left_alone_and_that_is_said() -> Result<()> {
+async fn generation_of_a_newer_release_is_skipped_and_reported() -> Result<()> {
     for (format, tokenizer) in [(2, "code"), (1, "later")] {
         let fixture = Fixture::new().await?;
         let schema = Some(Schema { format, tokenizer: tokenizer.into() });
@@ -156,7 +156,7 @@ async fn a_generation_of_a_later_release_is_left_alone_and_that_is_said() -> Res
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_beginning_that_fails_is_repeated_without_uploading_again() -> Result<()> {
+async fn failed_generation_start_is_retried_without_uploading_again() -> Result<()> {
     use faults::{Fault::Full, Op::Create, Rule};
     let (fixture, faults) = faulty_world().await?;
     fixture.assign("a", 1).await?;

@@ -1,4 +1,4 @@
-//! A deletion that Kafka's cleaner really removed while nobody read: the file is gone all the same.
+//! A file is removed from the index even if Kafka compacted its deletion before an indexer read it.
 
 use crate::support::{DEADLINE, Fixture, SHARD, delete, put, set};
 use anyhow::{Context, Result, ensure};
@@ -17,7 +17,7 @@ use rdkafka::{
 use std::{sync::Arc, time::Duration};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_deletion_that_was_compacted_away_while_nobody_read_is_not_missed() -> Result<()> {
+async fn deletion_that_was_compacted_before_it_was_read_is_applied() -> Result<()> {
     let broker = Kafka::shared().await?;
     let config = KafkaConfig {
         tombstone_retention: Duration::from_millis(1),
@@ -42,7 +42,7 @@ async fn a_deletion_that_was_compacted_away_while_nobody_read_is_not_missed() ->
         Ok(at)
     })
     .await?;
-    // To go on from the old position would be possible, and would keep x for ever.
+    // Resuming from the old position would succeed, but would never delete `x`.
     let position = fixture.shard().head().await?.context("a head")?.manifest.position();
     ensure!(log.read(SHARD, position, &log.log_id().await?).await.is_ok());
     fixture.assign("b", 2).await?;
@@ -87,9 +87,9 @@ async fn a_manifest_without_a_leader_epoch_gets_one_from_its_next_owner() -> Res
     Ok(())
 }
 
-/// A stream that nobody wrote to is not old, and neither is one whose next record is young.
+/// A stream has not expired if it has had no writes, or if its next record is recent.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_quiet_stream_is_not_taken_for_old() -> Result<()> {
+async fn idle_stream_is_not_considered_expired() -> Result<()> {
     let broker = Kafka::shared().await?;
     let log = KafkaLog::connect(KafkaConfig::new(broker.bootstrap(), "quiet", 1)).await?;
     log.append(vec![put("x", "one")]).await?;
@@ -103,7 +103,7 @@ async fn a_quiet_stream_is_not_taken_for_old() -> Result<()> {
 /// If the indexer may not read the stream, the shard's status reports the failure and the indexer
 /// is not ready.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stream_that_may_not_be_read_is_a_fault_of_its_shard() -> Result<()> {
+async fn denied_stream_access_is_reported_as_a_shard_failure() -> Result<()> {
     let broker = Kafka::shared().await?;
     let fixture = world_of(broker, "forbidden").await?;
     let _first = fixture.start("a");
@@ -122,7 +122,7 @@ async fn a_stream_that_may_not_be_read_is_a_fault_of_its_shard() -> Result<()> {
     Ok(())
 }
 
-/// Rolls a segment with each append and lets the cleaner take what is not the last one.
+/// Makes Kafka roll a segment on each append, and compact all segments but the last.
 async fn clean_at_once(config: &KafkaConfig) -> Result<()> {
     let admin: AdminClient<DefaultClientContext> =
         ClientConfig::new().set("bootstrap.servers", &config.bootstrap).create()?;

@@ -1,4 +1,5 @@
-//! Changes of an ingest process that had lost its repository are not applied before that is written down for good.
+//! Changes from a repository's former owner are applied only after the stale write is recorded
+//! durably.
 
 use crate::support::{Fixture, put, set};
 use anyhow::{Context as _, Result, ensure};
@@ -8,7 +9,7 @@ use ax_coordination::etcd::{EtcdConfig, EtcdStore};
 use ax_harness::{Etcd, Fault, Proxy};
 use std::sync::Arc;
 
-/// As the process that took the repository over as number `takeover` emits it.
+/// Marks a change as emitted by the owner with this takeover number.
 fn by(takeover: u64, record: NewRecord) -> NewRecord {
     let header = (codec::TAKEOVER.to_owned(), takeover.to_string().into());
     NewRecord { headers: vec![header], ..record }
@@ -21,7 +22,7 @@ async fn cluster(endpoint: String) -> Result<Cluster> {
 
 /// The note survives even if the indexer exits before the coordination store recovers.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_indexer_that_ends_while_coordination_is_away_leaves_its_note() -> Result<()> {
+async fn stale_write_note_survives_an_exit_during_a_coordination_outage() -> Result<()> {
     let etcd = Etcd::start().await?;
     let proxy = Proxy::start(etcd.endpoint().trim_start_matches("http://")).await?;
     let mut fixture = Fixture::new().await?;
@@ -34,7 +35,7 @@ async fn an_indexer_that_ends_while_coordination_is_away_leaves_its_note() -> Re
     let at = fixture.append(vec![by(5, put("y", "of the earlier one"))]).await?;
     ensure!(fixture.paths_at(at).await? == set(&["x", "y"]), "indexing goes on");
     indexer.stop().await?;
-    // What the leader does once it reaches coordination again.
+    // Act as the leader does when it reconnects to the coordination store.
     let replicator =
         Replicator::new(cluster(etcd.endpoint().to_owned()).await?, fixture.store.clone());
     ensure!(replicator.cluster().get::<Overtaken>("r").await?.is_none(), "it was away");

@@ -1,5 +1,5 @@
-//! A real indexer over an embedded stream, an embedded coordination store and a directory: what it
-//! publishes is what the stream says, whoever interferes.
+//! Runs a real indexer on embedded backends. The published index must match the stream despite
+//! faults.
 
 use crate::support::{DEADLINE, Fixture, delete, faulty_world, put, put_content, set};
 use anyhow::{Context, Result};
@@ -11,7 +11,7 @@ use bytes::Bytes;
 use std::{collections::BTreeSet, time::Duration};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_published_is_what_the_stream_says() -> Result<()> {
+async fn published_index_matches_the_stream() -> Result<()> {
     let fixture = Fixture::new().await?;
     fixture.assign("a", 1).await?;
     let stop = fixture.start("a");
@@ -20,7 +20,7 @@ async fn what_is_published_is_what_the_stream_says() -> Result<()> {
     let at = fixture.append(vec![delete("x"), put("z", "three")]).await?;
     assert_eq!(fixture.paths_at(at).await?, set(&["y", "z"]));
     stop.stop().await?;
-    // Another process goes on where the first one stopped.
+    // Another process resumes where the first one stopped.
     fixture.assign("b", 2).await?;
     let _stop = fixture.start("b");
     let at = fixture.append(vec![put("x", "again"), delete("y")]).await?;
@@ -35,7 +35,7 @@ async fn what_is_published_is_what_the_stream_says() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn many_small_batches_are_merged_and_nothing_changes() -> Result<()> {
+async fn merging_small_batches_preserves_the_documents() -> Result<()> {
     let fixture = Fixture::new().await?;
     fixture.assign("a", 1).await?;
     let _stop = fixture.start("a");
@@ -60,7 +60,7 @@ async fn many_small_batches_are_merged_and_nothing_changes() -> Result<()> {
 
 /// A hanging upload is reported, and does not prevent the indexer from shutting down.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_store_that_does_not_answer_is_reported_and_can_be_left() -> Result<()> {
+async fn hanging_store_is_reported_and_does_not_block_shutdown() -> Result<()> {
     let (mut fixture, faults) = faulty_world().await?;
     fixture.slow_after = Duration::from_millis(100);
     fixture.assign("a", 1).await?;
@@ -105,7 +105,7 @@ async fn a_worker_that_hangs_is_reported() -> Result<()> {
 
 /// Dead documents are removed from segments that are too large to merge.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_died_in_a_segment_that_merges_no_more_is_dropped() -> Result<()> {
+async fn dead_documents_are_expunged_from_segments_too_large_to_merge() -> Result<()> {
     let mut fixture = Fixture::new().await?;
     fixture.merge = MergePolicy { floor_bytes: 1, max_bytes: 1, ..MergePolicy::default() };
     fixture.assign("a", 1).await?;
@@ -126,7 +126,7 @@ async fn what_died_in_a_segment_that_merges_no_more_is_dropped() -> Result<()> {
     Ok(())
 }
 
-/// Waits until the segments hold so many documents, live or dead.
+/// Waits until the segments have the given number of documents, live or dead.
 async fn until_docs(fixture: &Fixture, wanted: u64) -> Result<()> {
     let what = format!("{wanted} documents");
     fixture
@@ -178,7 +178,7 @@ async fn a_segment_that_cannot_be_merged_stops_neither_changes_nor_other_merges(
     Ok(())
 }
 
-/// Appends so many files, each a segment of its own.
+/// Appends files so that each becomes a separate segment.
 async fn append_files(fixture: &Fixture, files: &mut Vec<String>, num: usize) -> Result<()> {
     for _ in 0..num {
         let file = format!("f{}", files.len());
@@ -195,7 +195,7 @@ async fn append_files(fixture: &Fixture, files: &mut Vec<String>, num: usize) ->
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_poisonous_record_is_set_aside_and_the_shard_goes_on() -> Result<()> {
+async fn poison_record_is_quarantined_and_indexing_continues() -> Result<()> {
     let fixture = Fixture::new().await?;
     fixture.assign("a", 1).await?;
     let _stop = fixture.start("a");
@@ -211,7 +211,7 @@ async fn a_poisonous_record_is_set_aside_and_the_shard_goes_on() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_text_is_set_aside_and_indexed_once_it_is_back() -> Result<()> {
+async fn change_with_a_lost_blob_is_quarantined_and_indexed_after_recovery() -> Result<()> {
     let fixture = Fixture::new().await?;
     fixture.assign("a", 1).await?;
     let _stop = fixture.start("a");
@@ -244,7 +244,7 @@ async fn a_lost_text_is_set_aside_and_indexed_once_it_is_back() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_writer_that_was_overtaken_is_fenced_and_says_so() -> Result<()> {
+async fn superseded_writer_is_fenced_and_reports_it() -> Result<()> {
     let fixture = Fixture::new().await?;
     fixture.assign("a", 1).await?;
     let _stop = fixture.start("a");
@@ -257,7 +257,7 @@ async fn a_writer_that_was_overtaken_is_fenced_and_says_so() -> Result<()> {
     let head = fixture.shard().head().await?.context("a head")?;
     assert_eq!(head.manifest.writer, "somebody else");
     assert_eq!(head.manifest.position(), at, "nothing was published after the fence");
-    // With a larger epoch it may go on, and nothing was lost.
+    // With a higher epoch, the indexer resumes without losing anything.
     fixture.assign("a", 6).await?;
     assert_eq!(fixture.paths_at(Offset(at.0 + 1)).await?, set(&["x", "y"]));
     Ok(())

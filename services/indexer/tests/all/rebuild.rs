@@ -1,5 +1,5 @@
-//! A shard built anew from the start of the stream, beside what it serves: when it begins, and that
-//! whoever dies in the middle is followed by one that goes on.
+//! Rebuilding a shard while its old index is served: when a rebuild starts, and how the next owner
+//! resumes it.
 
 use crate::support::{DEADLINE, Fixture, delete, faulty_world, open_log, put, set};
 use anyhow::{Context, Result, ensure};
@@ -14,8 +14,8 @@ use ax_store::{
 };
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-/// Every link kept follows the one before it, rebuilds included; those that a rebuild was under way
-/// in served what they served before.
+/// Checks that the retained manifests form a valid chain, and that a rebuild in progress never
+/// changed the served index.
 async fn sound_chain(fixture: &Fixture) -> Result<Vec<Link>> {
     let chain = fixture.shard().history().await?;
     for pair in chain.windows(2) {
@@ -33,7 +33,7 @@ fn rebuilds(chain: &[Link]) -> BTreeSet<RebuildNumber> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_operators_request_rebuilds_beside_what_is_served() -> Result<()> {
+async fn requested_rebuild_runs_while_the_old_index_is_served() -> Result<()> {
     let mut fixture = Fixture::new().await?;
     fixture.max_batch_records = 2;
     fixture.assign("a", 1).await?;
@@ -48,7 +48,7 @@ async fn an_operators_request_rebuilds_beside_what_is_served() -> Result<()> {
     let after = fixture.shard().head().await?.context("a head")?;
     let is_new = |id| !old.contains(id);
     ensure!(after.manifest.segments.iter().all(|entry| is_new(&entry.id)), "{after:?}");
-    // It goes on as ever, and neither this owner nor the next one does it again.
+    // Indexing continues, and neither this owner nor the next repeats the rebuild.
     let at = fixture.append(vec![put("f", "text")]).await?;
     ensure!(fixture.paths_rebuilt(1, at).await? == set(&["a", "b", "d", "e", "f"]));
     first.stop().await?;
@@ -64,7 +64,7 @@ async fn an_operators_request_rebuilds_beside_what_is_served() -> Result<()> {
 /// A requested rebuild waits, and reports why, if it would drop documents that only the index still
 /// has.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_request_waits_for_what_the_stream_lost() -> Result<()> {
+async fn requested_rebuild_waits_for_lost_records() -> Result<()> {
     let fixture = Fixture::new().await?;
     let replicator = Replicator::new(fixture.cluster.clone(), fixture.store.clone());
     fixture.assign("a", 1).await?;
@@ -135,10 +135,10 @@ async fn a_rebuild_whose_target_was_lost_begins_again() -> Result<()> {
     Ok(())
 }
 
-/// The deletion of `x` is forgotten while nobody reads: to go on from the old position would show it
-/// for ever.
+/// The deletion of `x` is compacted before it is read, so resuming from the old position would
+/// never delete `x`.
 #[tokio::test(flavor = "multi_thread")]
-async fn forgotten_deletions_begin_a_rebuild_by_themselves() -> Result<()> {
+async fn compacted_deletions_start_a_rebuild_automatically() -> Result<()> {
     let mut fixture = Fixture::new().await?;
     let log = forgetful(&mut fixture).await?;
     fixture.assign("a", 1).await?;
@@ -163,7 +163,7 @@ async fn forgotten_deletions_begin_a_rebuild_by_themselves() -> Result<()> {
     Ok(())
 }
 
-/// Returns in another second, so that a log that is opened then has another epoch.
+/// Waits for the next second, so that a log opened afterwards has a different epoch.
 async fn next_second() -> Result<()> {
     let before = now_ms() / 1000;
     eventually(DEADLINE, "another second", async || {
@@ -173,7 +173,7 @@ async fn next_second() -> Result<()> {
     .await
 }
 
-/// Gives the fixture a stream that forgets deletions at once when it is compacted.
+/// Gives the fixture a stream whose compaction drops deletions immediately.
 async fn forgetful(fixture: &mut Fixture) -> Result<Arc<EmbeddedLog>> {
     let folder = tempfile::tempdir()?;
     let log = open_log(&folder, Duration::ZERO).await?;
@@ -184,7 +184,7 @@ async fn forgetful(fixture: &mut Fixture) -> Result<Arc<EmbeddedLog>> {
 
 /// The shard recovers from a recreated stream without an operator's command.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stream_created_again_is_indexed_once_ingest_has_filled_it() -> Result<()> {
+async fn recreated_stream_is_indexed_once_ingest_has_filled_it() -> Result<()> {
     let mut fixture = Fixture::new().await?;
     let replicator = Replicator::new(fixture.cluster.clone(), fixture.store.clone());
     fixture.assign("a", 1).await?;
@@ -213,7 +213,7 @@ async fn a_stream_created_again_is_indexed_once_ingest_has_filled_it() -> Result
 /// After the log is restored from a copy, the shard reads from the truncation point, even if the
 /// log has grown past the shard's position.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stream_put_back_from_a_copy_is_read_from_where_it_was_cut() -> Result<()> {
+async fn restored_stream_is_read_from_the_truncation_point() -> Result<()> {
     let mut fixture = Fixture::new().await?;
     fixture.assign("a", 1).await?;
     let first = fixture.start("a");
@@ -239,9 +239,9 @@ async fn a_stream_put_back_from_a_copy_is_read_from_where_it_was_cut() -> Result
     sound_chain(&fixture).await.map(drop)
 }
 
-/// Nobody knows what would have to be emitted again.
+/// Without ingest's checkpoints, the indexer cannot know which repositories must be emitted again.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stream_created_again_without_ingest_waits_for_an_operator() -> Result<()> {
+async fn recreated_stream_without_ingest_waits_for_an_operator() -> Result<()> {
     let mut fixture = Fixture::new().await?;
     fixture.assign("a", 1).await?;
     let first = fixture.start("a");
@@ -268,7 +268,7 @@ async fn a_stream_created_again_without_ingest_waits_for_an_operator() -> Result
 
 /// A rebuild request that predates a data loss does not authorise dropping the lost documents.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_request_from_before_a_loss_is_no_consent_to_it() -> Result<()> {
+async fn request_that_predates_a_loss_does_not_authorise_dropping_documents() -> Result<()> {
     let mut fixture = Fixture::new().await?;
     fixture.assign("a", 1).await?;
     let first = fixture.start("a");
@@ -291,14 +291,14 @@ async fn a_request_from_before_a_loss_is_no_consent_to_it() -> Result<()> {
 /// If the stream is recreated during a rebuild, records of the two streams are never mixed, and a
 /// later request restarts the rebuild. The new stream is not mistaken for a truncated old one.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_rebuild_of_a_stream_that_is_gone_is_begun_anew_by_the_next_request() -> Result<()> {
+async fn next_request_restarts_a_rebuild_whose_stream_was_recreated() -> Result<()> {
     let (mut fixture, faults) = faulty_world().await?;
     fixture.max_batch_records = 1;
     fixture.assign("a", 1).await?;
     let first = fixture.start("a");
     let at = fixture.append(["x", "y", "z"].map(|path| put(path, "old")).into()).await?;
     fixture.paths_at(at).await?;
-    // It dies once the rebuild has come somewhere.
+    // The indexer is killed after the rebuild has made some progress.
     let publications = Rule::next(ax_store::faults::Op::Create, "manifests", Fault::DieAfter);
     faults.inject(Rule { skip: 1, ..publications });
     fixture.request_rebuild(1).await?;
@@ -322,10 +322,10 @@ async fn a_rebuild_of_a_stream_that_is_gone_is_begun_anew_by_the_next_request() 
     sound_chain(&fixture).await.map(drop)
 }
 
-/// I5, for every call that a rebuild makes: its owner dies right before it, or right after it took
-/// effect, and the next owner finishes the same rebuild. The request is fulfilled once.
+/// Checks I5 by killing the owner before and after each store call of a rebuild. The next owner
+/// must finish the same rebuild, so that the request is fulfilled once.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_owner_killed_at_any_call_is_followed_by_one_that_goes_on() -> Result<()> {
+async fn next_owner_finishes_a_rebuild_after_a_kill_at_any_call() -> Result<()> {
     let (mut fixture, faults) = faulty_world().await?;
     fixture.max_batch_records = 2;
     let (mut epoch, mut number) = (1, 0);
@@ -370,7 +370,7 @@ fn is_done(manifest: &Manifest, number: u64) -> bool {
     manifest.rebuilt == RebuildNumber(number) && manifest.position() > Offset(0)
 }
 
-/// Links that begin a rebuild.
+/// Counts the manifests that start a rebuild.
 fn begins(chain: &[Link]) -> usize {
     let number = |link: &Link| link.manifest.rebuild.as_ref().map(|rebuild| rebuild.number);
     let begins =

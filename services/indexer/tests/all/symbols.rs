@@ -1,5 +1,5 @@
-//! Text first: what takes long to parse is searchable before its definitions are known, and they follow,
-//! whoever dies meanwhile.
+//! Text that is slow to parse is searchable before its definitions are. The definitions follow even
+//! after a crash.
 
 use crate::support::{DEADLINE, Fixture, delete, faulty_world, put, set};
 use anyhow::{Context, Result, ensure};
@@ -11,7 +11,7 @@ use ax_store::{
 };
 use std::{sync::Arc, time::Duration};
 
-/// The newest link once it has read up to `at` and this many files wait for their definitions.
+/// Waits for a manifest that has reached `at` and has the given number of unparsed files.
 async fn until_waiting(fixture: &Fixture, at: Offset, num_unparsed: u64) -> Result<Arc<Link>> {
     fixture
         .until_head("the files that wait", |manifest| {
@@ -34,7 +34,7 @@ async fn text_is_searchable_while_nothing_can_be_parsed() -> Result<()> {
     let link = until_waiting(&fixture, at, 1).await?;
     ensure!(fixture.paths_of(&link).await? == set(&["a.rs", "b.txt"]));
     ensure!(fixture.names_of(&link).await?.is_empty());
-    // Changes go on, and merges too, though nothing is parsed.
+    // Changes and merges continue although nothing is parsed.
     for i in 0..40 {
         let (path, text) = (format!("{i}.rs"), format!("fn name_{i}() {{}}"));
         at = fixture.append(vec![put(&path, &text), delete("b.txt")]).await?;
@@ -57,7 +57,7 @@ async fn text_is_searchable_while_nothing_can_be_parsed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_parses_quickly_is_published_with_its_definitions() -> Result<()> {
+async fn quickly_parsed_batch_is_published_with_its_definitions() -> Result<()> {
     let fixture = Fixture::new().await?;
     let _held = Arc::clone(&fixture.parsing).acquire_owned().await?;
     fixture.assign("a", 1).await?;
@@ -68,23 +68,23 @@ async fn what_parses_quickly_is_published_with_its_definitions() -> Result<()> {
     Ok(())
 }
 
-/// I5, for every call that adding definitions makes: the owner dies right before it, or right after it
-/// took effect, and the next owner adds them. What is deleted meanwhile stays deleted (I2).
+/// Checks I5 by killing the owner before and after each store call that adds definitions. The next
+/// owner must add them, and files that were deleted meanwhile must stay deleted (I2).
 #[tokio::test(flavor = "multi_thread")]
-async fn an_owner_killed_while_it_adds_definitions_is_followed_by_one_that_does() -> Result<()> {
+async fn next_owner_adds_definitions_after_a_kill_during_parsing() -> Result<()> {
     let (fixture, faults) = faulty_world().await?;
     dies_at_each_call(fixture, &faults, 0).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_same_while_it_merges_other_segments() -> Result<()> {
+async fn next_owner_adds_definitions_after_a_kill_during_parsing_and_merging() -> Result<()> {
     let (mut fixture, faults) = faulty_world().await?;
     fixture.merge.fan_in = 2;
     dies_at_each_call(fixture, &faults, 3).await
 }
 
-/// An owner dies before and after each call that it makes to the store from the moment on when it may parse.
-/// Meanwhile so many segments more come, one after another.
+/// Kills the owner before and after each store call that it makes once parsing is allowed. Further
+/// segments arrive meanwhile.
 async fn dies_at_each_call(
     mut fixture: Fixture,
     faults: &FaultStore,

@@ -1,4 +1,5 @@
-//! Repositories made to be strange: every file is emitted or has a reason, and nothing panics or hangs.
+//! Unusual and malformed repositories. Every file is emitted or skipped with a reason, without a
+//! panic or a hang.
 
 use crate::support::{Fixture, Repo, git_in};
 use ax_ingest::{Control, Outcome, Worker};
@@ -10,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-/// Longest that any of these may take, on a machine that compiles beside it.
+/// A deadline that is long enough for a busy machine.
 const END_WITHIN: Duration = Duration::from_secs(300);
 
 /// Runs git with `input`, and returns what it prints.
@@ -28,7 +29,7 @@ fn blob(repo: &Repo, bytes: &[u8]) -> String {
     git_with(repo.path(), &["hash-object", "-w", "--stdin"], bytes)
 }
 
-/// A tree as the bytes say, whatever git thinks of it.
+/// Writes a tree object without git's validation.
 fn raw_tree(repo: &Repo, entries: &[(&str, &[u8], &str)]) -> String {
     let mut bytes = Vec::new();
     for (mode, name, id) in entries {
@@ -52,7 +53,7 @@ async fn sync(fixture: &Fixture) -> Outcome {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn names_of_every_kind() {
+async fn unusual_file_names_are_handled() {
     let repo = Repo::new();
     let id = blob(&repo, b"text\n");
     let long = "x".repeat(3000);
@@ -104,7 +105,7 @@ async fn names_of_every_kind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn trees_made_by_hand() {
+async fn hand_crafted_trees_are_handled() {
     let repo = Repo::new();
     let (one, two) = (blob(&repo, b"one\n"), blob(&repo, b"two\n"));
     let dir = raw_tree(&repo, &[("100644", b"x", &two)]);
@@ -160,7 +161,7 @@ async fn trees_made_by_hand() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn trees_that_are_none() {
+async fn malformed_trees_are_reported_as_corruption() {
     let repo = Repo::new();
     let one = blob(&repo, b"one\n");
     repo.write("good", "g").commit("good");
@@ -186,7 +187,7 @@ async fn trees_that_are_none() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn branches_of_every_kind() {
+async fn unusual_branches_are_handled() {
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
     let head = repo.git(&["rev-parse", "HEAD"]);
@@ -220,7 +221,7 @@ async fn branches_of_every_kind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn commits_that_no_parser_takes() {
+async fn malformed_commits_are_handled() {
     let repo = Repo::new();
     let one = blob(&repo, b"one\n");
     let tree = raw_tree(&repo, &[("100644", b"a", &one)]);
@@ -245,7 +246,7 @@ async fn commits_that_no_parser_takes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn contents_of_every_kind() {
+async fn unusual_file_contents_are_handled() {
     let repo = Repo::new();
     let utf16 = |text: &str, bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {
         text.encode_utf16().flat_map(bytes).collect()
@@ -289,7 +290,7 @@ async fn contents_of_every_kind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_very_deep_directory() {
+async fn very_deep_directory_is_handled() {
     let repo = Repo::new();
     let mut id = raw_tree(&repo, &[("100644", b"f", &blob(&repo, b"deep\n"))]);
     for _ in 0..2500 {
@@ -305,7 +306,7 @@ async fn a_very_deep_directory() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn repositories_of_every_kind() {
+async fn unusual_repository_layouts_are_handled() {
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
     repo.write("a", "2").write("b", "3").commit("two");
@@ -333,7 +334,7 @@ async fn repositories_of_every_kind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn more_packs_than_a_few() {
+async fn repository_with_many_packs_is_imported() {
     let repo = Repo::new();
     for n in 0..60 {
         repo.write("a", format!("{n}")).commit("one more");
@@ -367,7 +368,7 @@ async fn source_that_stays_open_reads_many_new_packs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn objects_named_by_sha_256() {
+async fn sha256_repository_is_imported() {
     let repo = Repo::of_sha256();
     repo.write("a", "1").write("d/b", "2").write("d/c.bin", b"\0").commit("one");
     let fixture = Fixture::new(repo.path());

@@ -1,4 +1,4 @@
-//! While Kafka is away, ingest waits for it, and does not spin.
+//! Ingest does not busy-loop while Kafka is unavailable.
 
 use crate::support::{Call, Fixture, Hook, HookedLog, Repo, eventually};
 use ax_changes::{
@@ -36,8 +36,8 @@ impl Hook<LogError> for NumFailed {
     }
 }
 
-/// How often the Kafka client's threads went to sleep so far: once for each time that they had something to do. The
-/// other tests of this program have none.
+/// Counts how often the Kafka client's threads have slept, which equals their wake-ups. No other
+/// test in this program has such threads.
 fn num_wakeups() -> u64 {
     let tasks = fs::read_dir("/proc/self/task").unwrap().filter_map(Result::ok);
     let of_client = |task: &fs::DirEntry| {
@@ -57,7 +57,7 @@ fn num_wakeups() -> u64 {
 
 /// The client backs off after a refused connection, instead of reconnecting in a busy loop.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_absent_broker_costs_a_few_wakeups_for_each_question() {
+async fn unreachable_broker_causes_few_wakeups_per_request() {
     let mut kafka = Kafka::start().await.unwrap();
     let config = KafkaConfig {
         request_timeout: Duration::from_secs(1),
@@ -91,9 +91,10 @@ async fn an_absent_broker_costs_a_few_wakeups_for_each_question() {
     kafka.kill9().unwrap();
     repo.write("a", "2").commit("two");
     let failed = || log.hook.0.load(Ordering::Relaxed);
-    // By the first ones the client learns that the broker is away.
+    // The first failures show the client that the broker is unavailable.
     eventually("the first questions fail", async || failed() >= 4).await;
-    // A question that was under way at the kill spins until its own time-out. So the median of three counts.
+    // A request that was in flight at the kill spins until its timeout, so use the median of three
+    // samples.
     let mut each = [0; 3];
     for each in &mut each {
         let (before, asleep) = (failed(), num_wakeups());

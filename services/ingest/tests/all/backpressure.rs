@@ -13,7 +13,7 @@ const FILE_BYTES: usize = 50_000;
 
 /// An import is throttled, so that a push does not wait until the whole import is indexed.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_push_stands_before_most_of_an_import() {
+async fn push_is_appended_before_most_of_an_import() {
     let (pushed, imported) = (Repo::new(), Repo::new());
     pushed.write("a", "1").commit("one");
     for i in 0..NUM_FILES {

@@ -1,4 +1,4 @@
-//! Large texts in a real store whose collector is at work while an emission stands still.
+//! Garbage collection of large blobs while an emission is stalled.
 
 use crate::support::{Fixture, Repo};
 use async_trait::async_trait;
@@ -11,8 +11,8 @@ use std::sync::{
     atomic::{AtomicU64, Ordering},
 };
 
-/// Passes on to `inner`. Between the last record and the checkpoint of an emission, collectors begin the eras
-/// that are left.
+/// Forwards calls to `inner`, and starts the remaining garbage collection eras between an
+/// emission's last record and its checkpoint.
 struct Delayed {
     inner: Arc<dyn BlobSink>,
     store: Store,
@@ -39,7 +39,7 @@ impl BlobSink for Delayed {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn texts_that_may_be_gone_are_emitted_again() {
+async fn blobs_that_may_have_been_collected_are_emitted_again() {
     let repo = Repo::new();
     repo.write("large.txt", "y".repeat(900)).commit("one");
     let mut fixture = Fixture::new(repo.path());

@@ -1,10 +1,10 @@
-//! Branches that come, move, swap and go, with processes killed in between: the index shows what git does,
-//! and what is emitted is what differs.
+//! Branches are created, moved, swapped and deleted, with kills in between. The index must match
+//! git, and only differences are emitted.
 
 use crate::support::{Fixture, Repo, killed};
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 
-/// Files of the repository at first.
+/// The initial number of files.
 const FILES: u32 = 12;
 
 fn repository() -> Repo {
@@ -17,7 +17,7 @@ fn repository() -> Repo {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_branch_costs_what_differs_from_the_nearest_one() {
+async fn new_branch_emits_only_its_difference_from_the_nearest_branch() {
     let repo = repository();
     let fixture = Fixture::new(repo.path());
     fixture.check(&repo).await;
@@ -38,7 +38,7 @@ async fn a_new_branch_costs_what_differs_from_the_nearest_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_branch_of_nothing_known_is_written_whole() {
+async fn orphan_branch_is_emitted_in_full() {
     let repo = repository();
     let fixture = Fixture::new(repo.path());
     fixture.check(&repo).await;
@@ -46,7 +46,7 @@ async fn a_branch_of_nothing_known_is_written_whole() {
     repo.git(&["rm", "-rfq", "."]);
     repo.write("index.html", "<p>\n").commit("pages");
     assert_eq!(fixture.check(&repo).await.files_emitted, 1);
-    // The name of a branch that older documents know, for something else.
+    // Reuse a branch name that older documents still carry.
     repo.git(&["branch", "-q", "copy", "main"]);
     fixture.check(&repo).await;
     repo.git(&["branch", "-q", "-D", "copy"]);
@@ -56,7 +56,7 @@ async fn a_branch_of_nothing_known_is_written_whole() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_spread_takes_the_branches_along() {
+async fn changing_the_spread_preserves_branches() {
     let repo = repository();
     let mut fixture = Fixture::new(repo.path());
     fixture.check(&repo).await;
@@ -72,7 +72,7 @@ async fn another_spread_takes_the_branches_along() {
     }
 }
 
-/// One random thing that people do to branches.
+/// Applies one random branch operation.
 fn step(repo: &Repo, random: &mut StdRng, n: u32) {
     let branches = repo.branches();
     let any = branches[random.random_range(0..branches.len())].clone();
@@ -97,7 +97,7 @@ fn step(repo: &Repo, random: &mut StdRng, n: u32) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn whatever_happens_to_branches_the_index_shows_what_git_does() {
+async fn index_matches_git_after_random_branch_changes() {
     for seed in ax_harness::seeds(ax_harness::quick_or_full(2, 6)) {
         let mut random = StdRng::seed_from_u64(seed);
         let repo = repository();

@@ -1,5 +1,5 @@
-//! Ingest on the real parts of one machine: the embedded log, the embedded coordination store, an
-//! object store in a directory.
+//! Ingest with the embedded log, the embedded coordination store and an object store in a
+//! directory.
 
 use crate::support::{Fixture, Fold, Repo, eventually};
 use ax_changes::embedded::{EmbeddedConfig as LogConfig, EmbeddedLog};
@@ -19,7 +19,7 @@ use ax_store::{Store, StoreConfig};
 use std::{path::Path, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-/// Much longer than any test: nobody loses a lease by being slow.
+/// Much longer than any test, so that a slow process keeps its lease.
 const TTL: Duration = Duration::from_secs(600);
 
 async fn cluster(dir: &Path) -> Cluster {
@@ -35,7 +35,7 @@ async fn open_log(dir: &Path, name: &str) -> Arc<EmbeddedLog> {
     Arc::new(EmbeddedLog::open(LogConfig::new(dir.join(name), 4)).await.unwrap())
 }
 
-/// Everything that the log holds now, in the order of each shard.
+/// Replays all records of the log, in order for each shard.
 async fn fold(log: &Arc<EmbeddedLog>, blobs: &MemoryBlobs) -> Fold {
     let limits = ReadLimits { max_records: 100, max_bytes: 1 << 20, max_wait: Duration::ZERO };
     let mut records = Vec::new();
@@ -51,7 +51,7 @@ async fn fold(log: &Arc<EmbeddedLog>, blobs: &MemoryBlobs) -> Fold {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_service_on_embedded_parts() {
+async fn service_runs_on_embedded_backends() {
     let repo = Repo::new();
     repo.write("a", "1").write("d/b", "2").commit("one");
     let fixture = Fixture::new(repo.path());
@@ -86,7 +86,7 @@ async fn a_service_on_embedded_parts() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stream_created_again_is_filled_again() {
+async fn recreated_stream_is_refilled() {
     let repo = Repo::new();
     repo.write("a", "1").write("d/b", "2").commit("one");
     let mut fixture = Fixture::new(repo.path());
@@ -101,7 +101,7 @@ async fn a_stream_created_again_is_filled_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn records_in_the_coordination_store() {
+async fn records_are_persisted_in_the_coordination_store() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path();
     let cluster = cluster(dir).await;

@@ -1,4 +1,4 @@
-//! Facts of a repository reach every shard that holds some of it, and no path is emitted for them.
+//! Repository metadata reaches every shard of the repository, without emitting its paths again.
 
 use crate::support::{Fixture, Repo, eventually, killed};
 use ax_changes::codec;
@@ -22,7 +22,7 @@ fn repository() -> Repo {
     repo
 }
 
-/// The newest facts in each shard, and whether they are a copy.
+/// Returns the newest metadata in each shard, and whether it is a copy.
 fn known(fixture: &Fixture) -> BTreeMap<ShardId, (RepositoryFacts, bool)> {
     let mut known = BTreeMap::new();
     for (shard, record) in fixture.log.records() {
@@ -35,7 +35,7 @@ fn known(fixture: &Fixture) -> BTreeMap<ShardId, (RepositoryFacts, bool)> {
     known
 }
 
-/// Checks that every shard of the spread has these facts, or none when they are the default.
+/// Checks that every shard of the spread has this metadata, or none if it is the default.
 #[track_caller]
 fn check(fixture: &Fixture, facts: RepositoryFacts) {
     let known = known(fixture);
@@ -48,7 +48,7 @@ fn check(fixture: &Fixture, facts: RepositoryFacts) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn facts_reach_every_shard_and_change_without_a_path() {
+async fn metadata_reaches_every_shard_and_changes_without_emitting_paths() {
     let repo = repository();
     let mut fixture = Fixture::new(repo.path());
     fixture.registration.facts = Some(FactsMessage { archived: Some(true), ..Default::default() });
@@ -72,7 +72,8 @@ async fn facts_reach_every_shard_and_change_without_a_path() {
     check(&fixture, NONE);
 }
 
-/// Each shard indexes what it gets, so thousands of small repositories cost as much as their records.
+/// Every record has to be indexed, so extra records would be costly with thousands of small
+/// repositories.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_first_import_appends_its_files_and_a_record_for_each_shard_of_its_spread() {
     let repo = repository();
@@ -83,7 +84,7 @@ async fn a_first_import_appends_its_files_and_a_record_for_each_shard_of_its_spr
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_repository_on_this_machine_speaks_for_itself_by_its_configuration() {
+async fn local_repository_takes_metadata_from_its_git_config() {
     let repo = repository();
     repo.git(&["config", "zoekt.public", "1"]);
     repo.git(&["config", "zoekt.fork", "true"]);
@@ -97,9 +98,9 @@ async fn a_repository_on_this_machine_speaks_for_itself_by_its_configuration() {
     check(&fixture, RepositoryFacts { rank: 300, ..NONE });
 }
 
-/// A process killed at any step of emitting other facts: the next one emits them.
+/// If a process is killed at any step of a metadata change, the next process emits the change.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_change_of_facts_that_is_cut_short_is_made_again() {
+async fn interrupted_metadata_change_is_emitted_again() {
     let repo = repository();
     for at in 0..8 {
         let mut fixture = Fixture::new(repo.path());
@@ -114,7 +115,7 @@ async fn a_change_of_facts_that_is_cut_short_is_made_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_webhook_says_what_the_code_host_knows() {
+async fn webhook_updates_repository_metadata() {
     let repo = repository();
     let mut fixture = Fixture::new(repo.path());
     fixture.config.local_poll = Duration::from_secs(3600);

@@ -1,4 +1,4 @@
-//! What goes wrong while a repository is read or emitted: nothing is lost, nothing is left over.
+//! Failures while reading or emitting a repository must neither lose files nor leave stale ones.
 
 use crate::support::{Faults, Fixture, Fold, Gate, Repo, eventually, set, three_states};
 use ax_ingest::{Outcome, memory::MemoryRecords, sync_once};
@@ -6,7 +6,7 @@ use ax_model::{Code, SkipReason};
 use std::sync::{Arc, atomic::Ordering};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_append_fails_at_every_step() {
+async fn sync_recovers_from_a_failed_append_at_every_step() {
     let (repo, [a, b, c]) = three_states();
     for first_import in [true, false] {
         let mut num_failed = 0;
@@ -21,7 +21,7 @@ async fn an_append_fails_at_every_step() {
             let failed = fixture.try_sync().await.is_err();
             fixture.log.fail_from(None, false);
             num_failed += usize::from(failed);
-            // Whether the branch stayed, went on or went back: the fold is what it shows.
+            // The replayed stream must match the branch, whether it stayed, advanced or was reset.
             for then in [&b, &c, &a] {
                 set(&repo, then);
                 fixture.sync().await;
@@ -36,7 +36,7 @@ async fn an_append_fails_at_every_step() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_branch_goes_back_after_a_failure() {
+async fn branch_reset_after_a_failure_is_synced() {
     let (repo, [a, b, _]) = three_states();
     for step in 1..6 {
         set(&repo, &a);
@@ -52,7 +52,7 @@ async fn the_branch_goes_back_after_a_failure() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_checkpoint_cannot_be_written_at_every_step() {
+async fn sync_recovers_from_a_failed_checkpoint_write_at_every_step() {
     let (repo, [a, b, c]) = three_states();
     for saves in 0..4 {
         let mut fixture = Fixture::new(repo.path());
@@ -70,7 +70,7 @@ async fn a_checkpoint_cannot_be_written_at_every_step() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_process_that_wakes_late_is_repaired() {
+async fn late_writes_of_a_former_owner_are_repaired() {
     let (repo, [a, b, c]) = three_states();
     set(&repo, &a);
     let fixture = Fixture::new(repo.path());
@@ -95,7 +95,7 @@ async fn a_process_that_wakes_late_is_repaired() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_damaged_blob_is_listed_and_the_rest_goes_on() {
+async fn damaged_blob_is_listed_and_other_files_are_indexed() {
     let repo = Repo::new();
     repo.write("good", "good\n").write("bad", "to be damaged\n").commit("one");
     let id = repo.git(&["rev-parse", "HEAD:bad"]);
@@ -148,7 +148,7 @@ async fn a_damaged_tree_keeps_the_old_state() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_emitted_last_is_collected() {
+async fn sync_succeeds_after_git_prunes_the_last_emitted_commit() {
     let repo = Repo::new();
     repo.write("old/a", "1").write("both", "2").commit("one");
     let fixture = Fixture::new(repo.path());
@@ -164,7 +164,7 @@ async fn what_was_emitted_last_is_collected() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_repository_vanishes_and_comes_back() {
+async fn missing_repository_recovers_when_it_reappears() {
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
     let fixture = Fixture::new(repo.path());
@@ -211,7 +211,7 @@ async fn a_removed_repository_leaves_nothing() {
 /// Files left by a lost checkpoint stay searchable during the import, instead of being deleted
 /// first.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_first_import_replaces_what_a_lost_checkpoint_may_have_left_behind() {
+async fn first_import_replaces_files_left_by_a_lost_checkpoint() {
     let repo = Repo::new();
     let mut fixture = Fixture::new(repo.path());
     for fails in [true, false] {
@@ -219,7 +219,7 @@ async fn a_first_import_replaces_what_a_lost_checkpoint_may_have_left_behind() {
         fixture.check(&repo).await;
         let second = || ax_model::now_ms() / 1000;
         let (imported, before) = (second(), fixture.log.records().len());
-        // The number is the time, and one more after a failure.
+        // The takeover number is the current time, plus one after a failure.
         eventually("what comes has a greater one", async || second() > imported + 1).await;
         fixture.records = MemoryRecords::default();
         fixture.deps.records = Arc::new(fixture.records.clone());

@@ -1,4 +1,4 @@
-//! Git repositories of every shape: the fold of what is emitted is what `git` itself says.
+//! For many kinds of git repository, replaying the emitted records gives the same files as `git`.
 
 use crate::support::{Fixture, Repo, git_in};
 use ax_ingest::{IngestConfig, Outcome};
@@ -12,7 +12,7 @@ fn some_files() -> Repo {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn first_import_then_nothing() {
+async fn second_sync_of_an_unchanged_repository_emits_nothing() {
     let repo = some_files();
     let fixture = Fixture::new(repo.path());
     let report = fixture.check(&repo).await;
@@ -25,7 +25,7 @@ async fn first_import_then_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn commits_deletions_and_renames() {
+async fn commits_deletions_and_renames_are_synced() {
     let repo = some_files();
     let fixture = Fixture::new(repo.path());
     fixture.check(&repo).await;
@@ -45,7 +45,7 @@ async fn commits_deletions_and_renames() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn branches_come_move_and_go() {
+async fn created_moved_and_deleted_branches_are_synced() {
     let repo = some_files();
     let fixture = Fixture::new(repo.path());
     fixture.check(&repo).await;
@@ -64,7 +64,7 @@ async fn branches_come_move_and_go() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn force_push_to_another_history() {
+async fn force_push_to_an_unrelated_history_is_synced() {
     let repo = some_files();
     let fixture = Fixture::new(repo.path());
     fixture.check(&repo).await;
@@ -78,7 +78,7 @@ async fn force_push_to_another_history() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn more_branches_than_the_limit() {
+async fn branches_over_the_limit_are_left_out() {
     let repo = some_files();
     for n in 0..6 {
         repo.git(&["branch", "-q", &format!("b{n}")]);
@@ -101,7 +101,7 @@ async fn more_branches_than_the_limit() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn links_modules_pointers_and_modes() {
+async fn symlinks_submodules_lfs_pointers_and_modes_are_handled() {
     let inner = some_files();
     let repo = some_files();
     repo.git(&["submodule", "add", "-q", inner.path().to_str().unwrap(), "vendor/inner"]);
@@ -121,7 +121,7 @@ async fn links_modules_pointers_and_modes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn encodings_binaries_and_sizes() {
+async fn encodings_binary_files_and_large_files_are_handled() {
     let repo = some_files();
     let utf16: Vec<u8> = "\u{feff}wörter\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
     repo.write("utf16.txt", utf16).write("latin1.txt", b"caf\xe9\n").write("a.out", b"\x7fELF\0\0");
@@ -145,7 +145,7 @@ async fn encodings_binaries_and_sizes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn generated_and_vendored() {
+async fn generated_and_vendored_files_are_marked() {
     let repo = some_files();
     repo.write(".gitattributes", "*.pb.rs linguist-generated\n").write("a.pb.rs", "1");
     repo.write("third/x.c", "2").commit("attributes");
@@ -184,7 +184,7 @@ async fn generated_files_are_detected_unless_an_attribute_overrides_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn bare_packed_and_borrowed_objects() {
+async fn bare_repositories_packs_and_alternates_are_read() {
     let repo = some_files();
     repo.git(&["gc", "-q"]);
     repo.write("loose", "after the pack\n").commit("loose");
@@ -203,7 +203,7 @@ async fn bare_packed_and_borrowed_objects() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn many_small_files_in_many_batches() {
+async fn many_small_files_are_emitted_in_several_batches() {
     let repo = Repo::new();
     for n in 0..700 {
         repo.write(&format!("d{}/f{n}", n % 7), format!("file {n}\n").repeat(n % 40));
@@ -216,7 +216,7 @@ async fn many_small_files_in_many_batches() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn odd_names() {
+async fn unusual_paths_are_handled() {
     let repo = some_files();
     repo.write("with space/ümlaut ∂.txt", "a").write("-dash", "b").write("new\nline", "c");
     repo.commit("names");
@@ -231,7 +231,7 @@ async fn odd_names() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_empty_repository_and_a_detached_head() {
+async fn empty_repository_and_detached_head_are_handled() {
     let empty = Repo::new();
     let fixture = Fixture::new(empty.path());
     fixture.check(&empty).await;
@@ -248,7 +248,7 @@ async fn an_empty_repository_and_a_detached_head() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_spread_moves_the_files() {
+async fn changing_the_spread_moves_the_files() {
     let repo = Repo::new();
     for n in 0..50 {
         repo.write(&format!("f{n}"), "x");
@@ -263,7 +263,7 @@ async fn another_spread_moves_the_files() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_path_that_is_no_repository() {
+async fn path_that_is_not_a_repository_is_reported() {
     let dir = tempfile::tempdir().unwrap();
     let code = |source: std::path::PathBuf| async move {
         Fixture::new(&source).try_sync().await.unwrap_err().code()

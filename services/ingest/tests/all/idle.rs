@@ -1,4 +1,4 @@
-//! Repositories in which nothing moves cost next to nothing, and are there at once when something does.
+//! Idle repositories are cheap to follow, and their changes are still detected promptly.
 
 use crate::support::{Fixture, Repo, eventually};
 use ax_git::source::{GitRepo, Source};
@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 /// An idle repository is polled less often.
 #[tokio::test(flavor = "multi_thread")]
-async fn who_does_not_move_is_left_alone() {
+async fn idle_repository_is_polled_less_often() {
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
     let folder = tempfile::tempdir().unwrap();
@@ -59,7 +59,7 @@ async fn who_does_not_move_is_left_alone() {
 /// A full check does not open an unchanged repository, because opening dominates the cost of the
 /// check.
 #[tokio::test(flavor = "multi_thread")]
-async fn who_does_not_move_is_not_opened() {
+async fn unchanged_repository_is_not_opened() {
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
     let fixture = Fixture::new(repo.path());
@@ -99,9 +99,9 @@ async fn who_does_not_move_is_not_opened() {
     fixture.compare(&repo);
 }
 
-/// The next look would keep its distance to the first one, which finds nothing in memory.
+/// The first scan has cold caches, so its duration would delay the next scan too much.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_first_look_says_nothing_of_the_next() {
+async fn duration_of_the_first_scan_is_not_recorded() {
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
     let fixture = Fixture::new(repo.path());

@@ -1,10 +1,11 @@
-//! A process is killed at each step of its work, whether the step landed or not. The next one repairs everything.
+//! Kills a process before and after each step takes effect. The next process must repair
+//! everything.
 
 use crate::support::{Fixture, killed, set, three_states};
 use ax_ingest::Outcome;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn at_every_step_of_an_emission() {
+async fn emission_recovers_from_a_kill_at_every_step() {
     let (repo, [a, b, c]) = three_states();
     for (first_import, last_lands) in [(true, true), (true, false), (false, true), (false, false)] {
         let mut num_kills = 0;
@@ -17,7 +18,7 @@ async fn at_every_step_of_an_emission() {
             set(&repo, &b);
             let was_killed = killed(&fixture, n, last_lands).await;
             num_kills += i64::from(was_killed);
-            // Whether the branch went on, stayed or went back: the fold is what it shows.
+            // The replayed stream must match the branch, whether it stayed, advanced or was reset.
             for then in [[&c, &b, &a], [&b, &a, &c], [&a, &c, &b]][n as usize % 3] {
                 set(&repo, then);
                 fixture.check(&repo).await;
@@ -31,7 +32,7 @@ async fn at_every_step_of_an_emission() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn twice_in_a_row() {
+async fn emission_recovers_from_two_consecutive_kills() {
     let (repo, [a, b, c]) = three_states();
     for n in 0..12 {
         let fixture = Fixture::new(repo.path());
@@ -47,7 +48,7 @@ async fn twice_in_a_row() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn at_every_step_of_a_removal() {
+async fn removal_recovers_from_a_kill_at_every_step() {
     let (repo, [a, ..]) = three_states();
     set(&repo, &a);
     for n in 0.. {
@@ -65,9 +66,9 @@ async fn at_every_step_of_a_removal() {
     }
 }
 
-/// Whoever registers a repository again while it is removed wants all of it back.
+/// A repository that is registered again during its removal must be imported completely.
 #[tokio::test(flavor = "multi_thread")]
-async fn registered_again_after_any_step_of_a_removal() {
+async fn repository_can_be_registered_again_after_any_step_of_a_removal() {
     let (repo, [a, ..]) = three_states();
     set(&repo, &a);
     for n in 0.. {

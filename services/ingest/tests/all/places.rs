@@ -31,7 +31,7 @@ async fn a_remote_is_cloned_fetched_and_pruned() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_empty_remote_fills_later() {
+async fn empty_remote_is_indexed_after_its_first_push() {
     let repo = Repo::new();
     let fixture = Fixture::of(&format!("file://{}", repo.path().display()));
     fixture.check(&repo).await;
@@ -40,7 +40,7 @@ async fn an_empty_remote_fills_later() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_remote_that_cannot_be_reached() {
+async fn unreachable_remote_is_reported() {
     for source in ["file:///does/not/exist.git", "https://user:secret@127.0.0.1:9/a.git"] {
         let error = Fixture::of(source).try_sync().await.unwrap_err();
         assert_eq!(error.code(), Code::RepositoryUnreachable, "{error}");
@@ -48,7 +48,7 @@ async fn a_remote_that_cannot_be_reached() {
     }
 }
 
-/// Path → text or reason, as the stream has it.
+/// Returns each path's text or skip reason from the stream.
 fn folded(fixture: &Fixture) -> BTreeMap<String, Result<String, SkipReason>> {
     let fold = fixture.fold();
     fold.check_totals(&fixture.name());
@@ -91,7 +91,7 @@ async fn a_plain_directory_is_followed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_special_in_a_directory() {
+async fn special_files_in_a_directory_are_handled() {
     let dir = tempfile::tempdir().unwrap();
     write(dir.path(), "text", "t");
     write(dir.path(), "inner/.git/HEAD", "ref: refs/heads/main\n");
@@ -127,7 +127,7 @@ async fn what_is_special_in_a_directory() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_directory_after_failures_and_without_its_listing() {
+async fn directory_recovers_from_failures_and_a_lost_listing() {
     let dir = tempfile::tempdir().unwrap();
     for n in 0..40 {
         write(dir.path(), &format!("f{n}"), &"x".repeat(n));

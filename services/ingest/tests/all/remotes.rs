@@ -1,4 +1,5 @@
-//! Remotes over ssh and HTTPS, on real servers: followed in all that they do, refused, silent, away.
+//! Remotes on real SSH and HTTPS servers, including servers that deny access, stall or are
+//! unreachable.
 
 use crate::support::{Fixture, Repo, stalling};
 use ax_git::source::Mirror;
@@ -14,7 +15,7 @@ fn some_files() -> Repo {
     repo
 }
 
-/// Everything that a remote's branches do, each seen by the next fetch.
+/// Applies each kind of branch change, and checks that the next fetch detects it.
 async fn follow(fixture: &Fixture, repo: &Repo) {
     fixture.check(repo).await;
     assert_eq!(fixture.sync().await.outcome, Outcome::UpToDate);
@@ -53,7 +54,7 @@ async fn error(fixture: &Fixture) -> IngestError {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn over_ssh() {
+async fn remote_is_followed_over_ssh() {
     let repo = some_files();
     let mut sshd = Sshd::start().await.unwrap();
     let mut fixture = Fixture::of(&sshd.url(sshd.port(), repo.path()).unwrap());
@@ -82,7 +83,7 @@ async fn over_ssh() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn over_https() {
+async fn remote_is_followed_over_https() {
     let repo = some_files();
     let server = GitHttps::start(repo.path()).await.unwrap();
     let mut fixture = Fixture::of(&server.open_url(".git"));
@@ -97,7 +98,7 @@ async fn over_https() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn over_https_with_a_password() {
+async fn remote_is_followed_over_https_with_a_password() {
     let repo = some_files();
     let server = GitHttps::start(repo.path()).await.unwrap();
     let url = server.private_url(".git");
@@ -156,9 +157,9 @@ fn keeps(dir: &Path, text: &str) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_that_stalls_in_the_middle_of_a_pack() {
+async fn fetch_fails_if_the_server_stalls_during_a_pack() {
     let repo = some_files();
-    // Of random bytes, since the pack must be long.
+    // Random bytes do not compress, which keeps the pack large.
     let noise: Vec<u8> = (0..100_000_u64).flat_map(|n| blake3_of(n).into_iter()).collect();
     repo.write("noise", noise).commit("large");
     let (ssh, https) = tokio::try_join!(Sshd::start(), GitHttps::start(repo.path())).unwrap();
@@ -176,7 +177,7 @@ async fn a_server_that_stalls_in_the_middle_of_a_pack() {
             fixture.config.access.idle_timeout = Duration::from_secs(2);
             let stalled = error(&fixture).await;
             assert_eq!(stalled.code(), Code::RepositoryUnreachable, "{stalled}");
-            // And what was received in vain is not kept.
+            // The partial download is deleted.
             assert!(!keeps(&fixture.config.data_dir, "PACK"), "{source}");
         }
     }
@@ -188,7 +189,7 @@ fn blake3_of(n: u64) -> [u8; 32] {
 
 /// A remote with SHA-256 object names can be imported.
 #[tokio::test(flavor = "multi_thread")]
-async fn with_sha256_names() {
+async fn sha256_remote_is_imported() {
     let repo = Repo::of_sha256();
     repo.write("a", "1").write("d/b", "2").commit("one");
     let mut fixture = Fixture::of(&format!("file://{}", repo.path().display()));
@@ -200,9 +201,9 @@ async fn with_sha256_names() {
     fixture.check(&repo).await;
 }
 
-/// Somebody made the repository again, with other names.
+/// The remote is recreated with a different hash algorithm.
 #[tokio::test(flavor = "multi_thread")]
-async fn whose_names_change_their_kind() {
+async fn remote_that_changes_its_object_format_is_followed() {
     let (old, new) = (some_files(), Repo::of_sha256());
     new.write("a", "other").commit("again");
     let place = tempfile::tempdir().unwrap();
@@ -218,7 +219,7 @@ async fn whose_names_change_their_kind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn many_fetches_by_one_worker() {
+async fn one_worker_can_fetch_many_times() {
     let repo = some_files();
     let fixture = Fixture::of(&format!("file://{}", repo.path().display()));
     let mut worker = ax_ingest::Worker::new(fixture.registration.clone()).unwrap();

@@ -1,5 +1,5 @@
-//! What is emitted again although no branch moved: files that come back, and files that another limit
-//! leaves out or takes.
+//! Files that are emitted although no branch moved, because they became readable or the size limit
+//! changed.
 
 use crate::support::{Fixture, Repo, eventually};
 use ax_ingest::{Control, IngestService, Outcome, Worker};
@@ -10,7 +10,7 @@ use std::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// Loose blobs of HEAD, each with the place it is hidden at.
+/// Returns the loose blobs of HEAD, each with a path to hide it at.
 fn blobs(repo: &Repo) -> Vec<(PathBuf, PathBuf)> {
     let listed = repo.git(&["ls-tree", "-r", "HEAD"]);
     let ids = listed.lines().map(|line| line.split_whitespace().nth(2).unwrap().to_owned());
@@ -29,7 +29,7 @@ fn put_back(blobs: &[(PathBuf, PathBuf)]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_file_that_comes_back_is_read() {
+async fn restored_file_is_indexed() {
     let repo = Repo::new();
     for n in 0..30 {
         repo.write(&format!("d{}/f{n}", n % 3), format!("file {n}\n"));
@@ -60,7 +60,7 @@ async fn a_file_that_comes_back_is_read() {
 
 /// Missing files are reported again after the coordination store has lost the report.
 #[tokio::test(flavor = "multi_thread")]
-async fn missing_files_are_told_by_each_process() {
+async fn missing_files_are_reported_by_each_process() {
     let repo = Repo::new();
     repo.write("a", "1").write("b", "2").commit("one");
     hide(&blobs(&repo)[..1]);
@@ -80,7 +80,7 @@ async fn missing_files_are_told_by_each_process() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn more_files_come_back_than_are_listed() {
+async fn restored_files_beyond_the_listed_ones_are_indexed() {
     let repo = Repo::new();
     for n in 0..700 {
         repo.write(&format!("d{}/f{n}", n % 7), format!("file {n}\n"));
@@ -100,7 +100,7 @@ async fn more_files_come_back_than_are_listed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_repository_that_is_deleted_slowly_and_put_back() {
+async fn gradually_deleted_repository_recovers_when_restored() {
     let repo = Repo::new();
     for n in 0..20 {
         repo.write(&format!("f{n}"), format!("file {n}\n"));
@@ -130,7 +130,7 @@ fn hidden(objects: &Path) -> Vec<(PathBuf, PathBuf)> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a user other than root"] // Root can read every file.
-async fn a_directorys_file_that_becomes_readable() {
+async fn directory_file_is_indexed_once_it_becomes_readable() {
     assert!(!nix::unistd::geteuid().is_root(), "run this test as a user other than root");
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("f");
@@ -165,7 +165,7 @@ fn is_left_out(version: &FileVersion, max_file_bytes: u64) -> bool {
     version.num_bytes > max_file_bytes
 }
 
-/// Each file is text, or too large, as the limit of now says.
+/// Checks that each file is indexed or skipped according to the current size limit.
 fn check_limit(fixture: &Fixture) {
     let fold = fixture.fold();
     let versions = fold.versions(&fixture.name());
@@ -178,7 +178,7 @@ fn check_limit(fixture: &Fixture) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_limit_takes_or_leaves_out_what_it_concerns() {
+async fn changed_size_limit_adds_or_skips_the_affected_files() {
     let repo = Repo::new();
     for size in SIZES {
         repo.write(&format!("d/{size}"), "x".repeat(size));
@@ -200,7 +200,7 @@ async fn another_limit_takes_or_leaves_out_what_it_concerns() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_limit_is_taken_back_after_a_failure() {
+async fn size_limit_can_be_reverted_after_a_failure() {
     let repo = Repo::new();
     for size in SIZES {
         repo.write(&format!("d/{size}"), "x".repeat(size));
@@ -221,7 +221,7 @@ async fn a_limit_is_taken_back_after_a_failure() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_new_comes_first_when_every_path_is_emitted() {
+async fn new_files_come_first_when_every_path_is_emitted() {
     let repo = Repo::new();
     for n in 0..400 {
         repo.write(&format!("d{}/f{n}", n % 7), format!("file {n}\n"));
@@ -238,6 +238,6 @@ async fn what_is_new_comes_first_when_every_path_is_emitted() {
         .map(|(_, record)| ax_changes::codec::decode(record).unwrap().key.path)
         .collect();
     let last_own = paths.iter().rposition(|path| ["d6/f6", "zz/own"].contains(&path.as_str()));
-    // Not the very first: two readers keep the order of their chunks, no more.
+    // The new files need not be the very first, because two readers emit their chunks concurrently.
     assert!(last_own.unwrap() < 100, "{last_own:?}");
 }

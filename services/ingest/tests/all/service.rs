@@ -1,4 +1,4 @@
-//! The service: registrations come and go, repositories move, webhooks kick.
+//! The ingest service: registrations, removals, pushes and webhooks.
 
 use crate::support::{Faults, Fixture, Gate, Repo, eventually, silent};
 use ax_ingest::{IngestHandle, IngestService, WebhookSecrets, webhook};
@@ -53,7 +53,7 @@ async fn repositories_are_followed_until_they_are_removed() {
 /// The next check corrects a stale status in the coordination store, so a recovered repository does
 /// not stay failing.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_said_of_a_repository_is_true_again_after_a_look() {
+async fn next_check_corrects_a_stale_repository_status() {
     let repo = Repo::new();
     repo.write("a", "1").write("b", "2").commit("one");
     let away = repo.path().with_extension("away");
@@ -87,7 +87,7 @@ async fn what_is_said_of_a_repository_is_true_again_after_a_look() {
 /// A former owner may emit stale changes and crash before it reports them. The affected paths are
 /// emitted again.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_overtaken_is_emitted_again() {
+async fn paths_overwritten_by_a_former_owner_are_emitted_again() {
     let repo = Repo::new();
     repo.write("a", "1").write("b", "1").commit("one");
     let fixture = Fixture::new(repo.path());
@@ -144,7 +144,7 @@ async fn checkpoints_of_the_first_release_are_protected_after_an_upgrade() {
 
 /// Trimming a topic causes no leader change, but the loss must still be detected.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_trimmed_is_emitted_again() {
+async fn trimmed_records_are_emitted_again() {
     let repo = Repo::new();
     repo.write("a", "1").write("b", "1").commit("one");
     let fixture = Fixture::new(repo.path());
@@ -161,9 +161,9 @@ async fn what_was_trimmed_is_emitted_again() {
     task.await.unwrap();
 }
 
-/// A step that panics costs its repository a wait, and the others nothing.
+/// A panic delays its own repository, and does not affect the others.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_panic_in_a_step_is_shown_and_the_repository_goes_on() {
+async fn panic_in_a_step_is_reported_and_the_repository_recovers() {
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
     let mut fixture = Fixture::new(repo.path());
@@ -184,7 +184,7 @@ async fn a_panic_in_a_step_is_shown_and_the_repository_goes_on() {
     task.await.unwrap();
 }
 
-/// The import does not go on to its end before the removal begins.
+/// A removal does not wait for the import to finish.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_removal_stops_the_import_under_way() {
     const NUM_FILES: usize = 200;
@@ -240,7 +240,7 @@ async fn two_processes_share_the_work_and_one_takes_over() {
 
 /// Hanging clones cannot occupy every slot, so pushes to other remotes do not wait for them.
 #[tokio::test(flavor = "multi_thread")]
-async fn clones_that_hang_keep_no_push_waiting() {
+async fn hanging_clones_do_not_delay_pushes() {
     const NUM_CLONES: usize = 12; // more than there are places
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
@@ -289,7 +289,7 @@ async fn push(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_signed_push_is_looked_at_at_once() {
+async fn signed_webhook_triggers_an_immediate_check() {
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
     let mut fixture = Fixture::new(repo.path());

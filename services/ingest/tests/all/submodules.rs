@@ -1,4 +1,4 @@
-//! Submodules: what is indexed of each branch is what `git clone --recurse-submodules` checks out.
+//! The indexed files of each branch must match `git clone --recurse-submodules`.
 
 use crate::support::{Fixture, git_in, killed};
 use ax_ingest::{Control, Outcome, Worker};
@@ -27,7 +27,7 @@ impl Project {
         project.commit("lib", "lib.txt", "with deep\n");
         project.git("app", &["submodule", "add", "-q", "../lib", "vendor/lib"]);
         project.git("app", &["submodule", "update", "-q", "--init", "--recursive"]);
-        // Sorted as a file, it is in front of `vendor/lib.rs`; as a directory, behind it.
+        // `vendor/lib` sorts before `vendor/lib.rs` as a file, and after it as a directory.
         project.commit("app", "vendor/lib.rs", "mod lib;\n");
         project
     }
@@ -56,7 +56,7 @@ impl Project {
         self.commit("app", "moved.txt", commit)
     }
 
-    /// What a clone of a branch has, with its submodules.
+    /// Returns the files of a recursive clone of a branch.
     fn cloned(&self, branch: &str) -> BTreeMap<String, String> {
         let to = tempfile::tempdir().unwrap();
         let app = self.path("app").display().to_string();
@@ -91,7 +91,7 @@ fn indexed(fixture: &Fixture, branch: &str) -> BTreeMap<String, String> {
     texts
 }
 
-/// Everything that submodules do, each seen by the next step.
+/// Applies each kind of submodule change, and checks that the next sync detects it.
 async fn follow(fixture: &Fixture, project: &Project) {
     fixture.sync().await;
     project.compare(fixture);
@@ -121,17 +121,17 @@ async fn follow(fixture: &Fixture, project: &Project) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn of_a_repository_on_this_machine() {
+async fn submodules_of_a_local_repository_are_indexed() {
     let project = Project::new();
     follow(&Fixture::new(&project.path("app")), &project).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn of_a_remote() {
+async fn submodules_of_a_remote_are_indexed() {
     let project = Project::new();
     let mut fixture = Fixture::of(&format!("file://{}", project.path("app").display()));
     follow(&fixture, &project).await;
-    // Another machine, or a disk that was lost.
+    // Simulate a move to another machine, or a lost disk.
     std::fs::remove_dir_all(&fixture.config.data_dir).unwrap();
     project.commit("app", "app.txt", "on another machine\n");
     fixture.sync().await;
@@ -145,9 +145,9 @@ async fn of_a_remote() {
     assert_eq!(kept, 0, "its mirrors are deleted");
 }
 
-/// A submodule whose server is away does not stop its parent, which says what is missing. It is read once it is there.
+/// An unreachable submodule is reported as missing, and does not stop its parent.
 #[tokio::test(flavor = "multi_thread")]
-async fn one_that_is_away_comes_later() {
+async fn unreachable_submodule_is_indexed_when_it_recovers() {
     let project = Project::new();
     let fixture = Fixture::of(&format!("file://{}", project.path("app").display()));
     std::fs::rename(project.path("lib"), project.path("away")).unwrap();
@@ -169,7 +169,7 @@ async fn one_that_is_away_comes_later() {
 
 /// A submodule with a missing tree does not make its parent repository count as damaged.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_damaged_one_does_not_stop_its_parent() {
+async fn damaged_submodule_does_not_stop_its_parent() {
     let project = Project::new();
     std::fs::create_dir(project.path("lib/src")).unwrap();
     let commit = project.commit("lib", "src/x.txt", "x\n");
@@ -189,9 +189,9 @@ async fn a_damaged_one_does_not_stop_its_parent() {
     project.compare(&fixture);
 }
 
-/// Each push leaves joined trees that nobody needs any more, and a submodule that is removed leaves its mirror.
+/// Each push leaves obsolete joined trees, and a removed submodule leaves its mirror.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_not_needed_any_more_is_deleted() {
+async fn unused_joined_trees_and_mirrors_are_deleted() {
     let project = Project::new();
     let fixture = Fixture::of(&format!("file://{}", project.path("app").display()));
     let control = Control::alone(&fixture.name(), &fixture.config);
@@ -215,16 +215,16 @@ async fn what_is_not_needed_any_more_is_deleted() {
     project.compare(&fixture);
 }
 
-/// How many files there are of a pattern, whose stars stand for one name.
+/// Counts the files that match a pattern, in which `*` matches one path component.
 fn glob(folder: &Path, pattern: &str) -> usize {
     let script = format!("ls -d {pattern} 2> /dev/null | wc -l");
     let counted = Command::new("sh").args(["-c", &script]).current_dir(folder).output().unwrap();
     String::from_utf8(counted.stdout).unwrap().trim().parse().unwrap()
 }
 
-/// Somebody clones a repository and fetches its submodules afterwards, without a commit.
+/// A user clones a repository and fetches its submodules later, without a new commit.
 #[tokio::test(flavor = "multi_thread")]
-async fn one_that_is_fetched_later_is_noticed() {
+async fn submodule_that_is_fetched_later_is_indexed() {
     let project = Project::new();
     let app = project.path("app").display().to_string();
     git_in(project.dir.path(), &["clone", "-q", &app, "clone"]);
@@ -241,9 +241,9 @@ async fn one_that_is_fetched_later_is_noticed() {
     project.compare(&fixture);
 }
 
-/// Mirrors that were made for another search engine: bare clones, which cannot have submodules of their own.
+/// Other search engines use bare clones as mirrors, and those have no submodule checkouts.
 #[tokio::test(flavor = "multi_thread")]
-async fn of_a_bare_clone() {
+async fn submodules_of_a_bare_clone_are_indexed() {
     let project = Project::new();
     let url = format!("file://{}", project.path("app").display());
     git_in(project.dir.path(), &["clone", "-q", "--mirror", &url, "mirror.git"]);
@@ -262,7 +262,7 @@ async fn of_a_bare_clone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn they_can_be_switched_off() {
+async fn submodules_can_be_disabled() {
     let project = Project::new();
     let mut fixture = Fixture::new(&project.path("app"));
     fixture.sync().await;
@@ -273,9 +273,10 @@ async fn they_can_be_switched_off() {
     assert!(found.keys().all(|path| !path.starts_with("vendor/lib/")), "{found:?}");
 }
 
-/// A process that is killed while a submodule moves, comes or goes leaves nothing behind that the next one misses.
+/// If a process is killed while a submodule is added, moved or removed, the next process completes
+/// the change.
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_dies_in_between_is_repaired() {
+async fn submodule_changes_recover_from_a_kill() {
     let project = Project::new();
     let first = project.git("app", &["rev-parse", "HEAD"]);
     let second = project.commit("lib", "lib.txt", "second\n");

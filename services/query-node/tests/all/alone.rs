@@ -1,4 +1,5 @@
-//! A node that starts while the store is unavailable answers from its own disk, and says so.
+//! A node that starts during a store outage serves its cached shards, and marks the results as
+//! stale.
 
 use crate::support::*;
 use ax_query_node::{Deps, QueryNode};
@@ -38,7 +39,7 @@ async fn search(node: &QueryNode) -> Value {
     get(node, "/api/v1/search?q=needle").await.json()["summary"].clone()
 }
 
-/// A corpus whose shards a node has on its disk, and to which one file was added since.
+/// Returns a corpus that a node has cached, with one file that was added afterwards.
 async fn known() -> (Corpus, Store, FaultStore) {
     let corpus = Corpus::new();
     for shard in 0..SHARDS {
@@ -58,7 +59,7 @@ fn kept(corpus: &Corpus, shard: u32) -> PathBuf {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_it_had_is_answered_as_stale_until_the_store_is_back() {
+async fn cached_shards_are_served_as_stale_until_the_store_recovers() {
     let (corpus, store, switch) = known().await;
     go_away(&switch);
     let node = start(&corpus, &store).await;
@@ -77,7 +78,7 @@ async fn what_it_had_is_answered_as_stale_until_the_store_is_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_its_disk_lacks_or_has_damaged_is_missing_and_it_is_not_ready() {
+async fn missing_or_damaged_cache_is_reported_and_the_node_is_not_ready() {
     let (corpus, store, switch) = known().await;
     let mut manifest = std::fs::read(kept(&corpus, 0)).unwrap();
     let middle = manifest.len() / 2;
@@ -98,7 +99,7 @@ async fn what_its_disk_lacks_or_has_damaged_is_missing_and_it_is_not_ready() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_disk_shows_that_the_store_has_lost_a_shard() {
+async fn cache_reveals_that_the_store_has_lost_a_shard() {
     let (corpus, store, switch) = known().await;
     go_away(&switch);
     let node = start(&corpus, &store).await;
@@ -121,7 +122,7 @@ async fn the_disk_shows_that_the_store_has_lost_a_shard() {
 /// Results are marked as partial during a long store outage, because they lack the changes made
 /// since it began.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_store_that_goes_away_for_long_is_named_in_the_answers() {
+async fn long_store_outage_is_reported_in_responses() {
     let (corpus, store, switch) = known().await;
     let mut config = corpus.config("solo");
     config.stale_after = Duration::from_millis(500);

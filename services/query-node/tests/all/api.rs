@@ -48,7 +48,7 @@ async fn a_search_names_files_lines_and_where_they_came_from() {
 }
 
 #[tokio::test]
-async fn a_query_shapes_its_answer() {
+async fn query_options_control_the_response() {
     let corpus = Corpus::new();
     corpus
         .write(0, &[("acme/api", "z.rs", "fn needle() {}\nneedle\n"), ("b", "a.py", "needle")])
@@ -100,7 +100,7 @@ async fn a_query_shapes_its_answer() {
 }
 
 #[tokio::test]
-async fn what_a_query_may_not_ask_is_refused_at_its_place() {
+async fn invalid_query_option_is_rejected_with_its_position() {
     let (_corpus, node) = small().await;
     for (query, code, status, span, hint) in [
         ("x+author:me", "AX-Q008", 400, [2, 8], "sort:recency"),
@@ -119,7 +119,7 @@ async fn what_a_query_may_not_ask_is_refused_at_its_place() {
 }
 
 #[tokio::test]
-async fn limits_counts_and_all() {
+async fn limit_count_and_all_parameters_apply() {
     let corpus = Corpus::new();
     let names: Vec<String> = (0..30).map(|i| format!("f{i:02}.txt")).collect();
     let files: Vec<File<'_>> = names.iter().map(|name| ("r", name.as_str(), "hay\n")).collect();
@@ -152,7 +152,7 @@ async fn a_count_is_exact_beyond_the_default_limit() {
 }
 
 #[tokio::test]
-async fn faults_have_one_shape_and_name_the_field() {
+async fn errors_have_one_format_and_name_the_field() {
     let (_corpus, node) = small().await;
     let cases = [
         ("/api/v1/search?q=%28", 400, "AX-Q001", "q"),
@@ -191,18 +191,18 @@ async fn faults_have_one_shape_and_name_the_field() {
 }
 
 #[tokio::test]
-async fn a_long_query_and_a_long_address_are_refused_by_type() {
+async fn long_query_and_long_url_get_typed_errors() {
     let (_corpus, node) = small().await;
     let got = get(&node, &format!("/api/v1/search?q={}", "x".repeat(65_000))).await;
     assert_eq!(got.status, StatusCode::OK, "{}", got.text);
     let router = node.router();
-    // Beyond 64 KiB an address does not even parse; the listener answers that by itself.
+    // A URL over 64 KiB does not parse, so the listener rejects it before any handler runs.
     assert!(Request::get(format!("/?q={}", "x".repeat(10 << 20))).body(Body::empty()).is_err());
     drop(router);
 }
 
 #[tokio::test]
-async fn wrong_methods_are_told() {
+async fn unsupported_methods_are_rejected() {
     let (_corpus, node) = small().await;
     for (method, uri) in [("POST", "/api/v1/search"), ("DELETE", "/"), ("PUT", "/api/v1/repos")] {
         let request = Request::builder().method(method).uri(uri).body(Body::empty()).unwrap();
@@ -213,7 +213,7 @@ async fn wrong_methods_are_told() {
 }
 
 #[tokio::test]
-async fn the_request_id_goes_in_and_out() {
+async fn request_id_is_accepted_and_returned() {
     let (_corpus, node) = small().await;
     let request = |id: &str| {
         let uri = "/api/v1/search?q=needle";
@@ -244,7 +244,7 @@ async fn a_stream_sends_files_then_a_summary() {
 }
 
 #[tokio::test]
-async fn repositories_and_their_skipped_files_in_pages() {
+async fn repositories_and_skipped_files_are_paged() {
     let corpus = Corpus::new();
     let router = ax_model::Router::new(SHARDS);
     let home = router.home_of_repo(&key("acme/api", "x").repo).0;
@@ -285,7 +285,7 @@ async fn repositories_and_their_skipped_files_in_pages() {
 }
 
 #[tokio::test]
-async fn one_file_as_json_and_as_it_is() {
+async fn file_is_served_as_json_and_raw() {
     let (_corpus, node) = small().await;
     let got = get(&node, "/api/v1/file?repo=acme/api&path=src/main.rs").await.json();
     assert_eq!(got["text"], "fn main() {\n    needle();\n}\n");
@@ -298,7 +298,7 @@ async fn one_file_as_json_and_as_it_is() {
 }
 
 #[tokio::test]
-async fn health_metrics_and_status() {
+async fn health_metrics_and_status_are_served() {
     let (_corpus, node) = small().await;
     assert_eq!(get(&node, "/healthz").await.text, "ok\n");
     assert_eq!(get(&node, "/readyz").await.text, "ready\n");
@@ -338,7 +338,7 @@ async fn changes_to_the_cluster_need_coordination() {
 }
 
 #[tokio::test]
-async fn pages_of_other_sites_change_nothing() {
+async fn cross_site_requests_change_nothing() {
     let (_corpus, node) = small().await;
     for (method, uri) in [
         ("POST", "/api/v1/repos"),

@@ -1,4 +1,4 @@
-//! Folders, the file finder, the tab of symbols, and links to versions that are gone.
+//! Directories, the file finder, the symbols tab, and links to versions that no longer exist.
 
 use crate::support::*;
 use ax_proto::search::PathQuestion;
@@ -28,7 +28,7 @@ async fn shop() -> (Corpus, QueryNode) {
 }
 
 #[tokio::test]
-async fn paths_are_those_of_a_branch_over_all_shards() {
+async fn paths_of_a_branch_are_listed_across_all_shards() {
     let (_corpus, node) = shop().await;
     let main = || PathQuestion { repo: "r".into(), branch: "main".into(), ..Default::default() };
     for (question, expected) in [
@@ -52,7 +52,7 @@ async fn paths_are_those_of_a_branch_over_all_shards() {
 }
 
 #[tokio::test]
-async fn the_tab_of_symbols_takes_any_query() {
+async fn symbols_tab_accepts_any_query() {
     let (_corpus, node) = shop().await;
     for (query, expected) in [
         ("config+parse", "parse_config"),
@@ -73,7 +73,7 @@ async fn the_tab_of_symbols_takes_any_query() {
 }
 
 #[tokio::test]
-async fn a_link_to_a_version_that_is_gone_shows_the_present_one_and_says_so() {
+async fn link_to_a_missing_version_shows_the_current_one_with_a_notice() {
     let (_corpus, node) = shop().await;
     let got = get(&node, "/name?repo=r&path=src/main.rs&blob=00ff&line=2&col=5").await;
     assert_eq!(got.headers["location"], "/file?repo=r&path=src/main.rs&blob=00ff#L2");
@@ -106,12 +106,13 @@ async fn a_file_of_a_remote_links_to_its_lines_at_the_code_host() {
 }
 
 #[tokio::test]
-async fn a_file_says_why_its_matches_are_not_marked() {
+async fn file_page_explains_missing_highlights() {
     let (_corpus, node) = shop().await;
     let page = async |q: &str| get(&node, &format!("/file?repo=r&path=src/main.rs&q={q}")).await;
     let marked = page("lock").await.text;
     assert!(marked.contains("<mark") && !marked.contains("not highlighted"), "{marked}");
-    // As many words as a query may have: the search fails, since it adds the repository and the path.
+    // The query has the maximum number of words, so adding the repository and path filters makes it
+    // fail.
     let words: Vec<_> = (0..1_000).map(|number| format!("w{number}")).collect();
     let unmarked = page(&words.join("+")).await;
     assert_eq!(unmarked.status, StatusCode::OK);

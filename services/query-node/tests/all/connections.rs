@@ -35,7 +35,7 @@ async fn ask(stream: &mut TcpStream, path: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_idle_connection_stays_and_a_request_that_has_begun_must_go_on() {
+async fn idle_connection_stays_open_and_a_stalled_request_times_out() {
     let corpus = Corpus::new();
     let headers = Duration::from_secs(1);
     let rules = KeepAlive { idle: NEVER, headers };
@@ -53,7 +53,7 @@ async fn an_idle_connection_stays_and_a_request_that_has_begun_must_go_on() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_leaves_answers_on_and_sends_its_clients_elsewhere() {
+async fn draining_node_keeps_serving_and_closes_connections() {
     let corpus = Corpus::new();
     let node = node(&corpus, |_| {}).await;
     let mut kept = TcpStream::connect(node.http_addr().unwrap()).await.unwrap();
@@ -67,7 +67,7 @@ async fn a_node_that_leaves_answers_on_and_sends_its_clients_elsewhere() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nobody_holds_up_the_end_of_a_node_for_longer_than_its_grace() {
+async fn clients_cannot_delay_shutdown_beyond_the_grace_period() {
     let corpus = Corpus::new();
     let text = format!("hay {}\n", "x".repeat(2_000)).repeat(4_000);
     corpus.write(0, &[("r", "a.txt", &text), ("r", "b.txt", &text)]).await;

@@ -1,4 +1,4 @@
-//! Filters by the facts of repositories, over HTTP: in every kind of answer, and with the result cache.
+//! Repository metadata filters in every kind of HTTP response, and with the result cache.
 
 use crate::support::*;
 use ax_model::{RepositoryFacts, RepositoryInfo};
@@ -43,7 +43,7 @@ async fn count(node: &QueryNode, query: &str) -> u64 {
 }
 
 #[tokio::test]
-async fn facts_restrict_every_kind_of_answer() {
+async fn metadata_filters_apply_to_every_kind_of_response() {
     let (_corpus, node) = corpus().await;
     assert_eq!(count(&node, "needle").await, 4, "nothing is left out by default");
     assert_eq!(count(&node, "needle+archived:yes").await, 4);
@@ -66,7 +66,7 @@ async fn facts_restrict_every_kind_of_answer() {
 }
 
 #[tokio::test]
-async fn what_is_archived_comes_later_and_the_explanation_says_why() {
+async fn archived_repositories_rank_lower_with_an_explanation() {
     let (_corpus, node) = corpus().await;
     let found = ask(&node, "search?q=needle&explain").await;
     assert_eq!(files_of(&found), ["new:0.rs", "new:1.rs", "old:0.rs", "old:1.rs"]);
@@ -82,7 +82,7 @@ async fn what_is_archived_comes_later_and_the_explanation_says_why() {
 }
 
 #[tokio::test]
-async fn a_changed_fact_counts_at_once_though_answers_are_kept() {
+async fn metadata_change_applies_despite_cached_results() {
     let (corpus, node) = corpus().await;
     for _ in 0..2 {
         assert_eq!(count(&node, "needle+archived:only").await, 2);
@@ -97,7 +97,7 @@ async fn a_changed_fact_counts_at_once_though_answers_are_kept() {
 }
 
 #[tokio::test]
-async fn repositories_are_shown_with_what_is_said_of_them() {
+async fn repositories_are_listed_with_their_metadata() {
     let (_corpus, node) = corpus().await;
     let listed = ask(&node, "repos").await;
     let old = &listed["repositories"][0];

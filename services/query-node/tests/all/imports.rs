@@ -1,4 +1,4 @@
-//! What an answer says of repositories that the index lacks.
+//! How responses report repositories that are not in the index.
 
 use crate::{mcp::call, support::*};
 use ax_cluster::{Cluster, IngestProgress, Registration};
@@ -19,7 +19,7 @@ async fn advice(node: &QueryNode, query: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_empty_answer_names_what_is_not_indexed_yet() {
+async fn empty_response_names_repositories_that_are_not_indexed_yet() {
     let corpus = Corpus::new();
     corpus.write(0, &[("shop", "a.txt", "hay\n")]).await;
     let embedded = EmbeddedConfig::new(corpus.dir.path().join("coordination"));
@@ -58,7 +58,7 @@ async fn an_empty_answer_names_what_is_not_indexed_yet() {
 }
 
 #[tokio::test]
-async fn a_file_of_another_owner_is_not_taken_for_that_of_an_address() {
+async fn url_that_matches_another_owners_file_gets_a_notice() {
     let corpus = Corpus::new();
     corpus.write(0, &[("other/web", "a.rs", "x\n"), ("acme/web", "b.rs", "x\n")]).await;
     let node = corpus.node().await;

@@ -1,4 +1,4 @@
-//! The tools for agents, as their texts read.
+//! The text output of the MCP tools.
 
 use crate::support::*;
 use ax_model::{Router, SkipReason};
@@ -33,7 +33,8 @@ async fn corpus() -> Corpus {
     corpus.write(0, &files).await;
     let many = |builder: &mut ax_engine::SegmentBuilder| {
         for n in 0..330 {
-            // The name counts only among the candidates that are ranked, so that a longer search has another order.
+            // The file name only boosts the candidates that are ranked, so a larger limit changes
+            // the order.
             let path = format!("d{n}/{}.rs", if n % 9 == 0 { "needle" } else { "x" });
             let text = format!("fn needle() {{}}\n{}", "// hay\n".repeat(n));
             builder.put(&key("many", &path), vec![doc(Ok(&text))]).unwrap();
@@ -59,7 +60,7 @@ pub async fn call(node: &QueryNode, name: &str, arguments: &Value) -> String {
 }
 
 #[tokio::test]
-async fn any_host_is_taken_and_only_named_origins() {
+async fn any_host_but_only_configured_origins_are_accepted() {
     let corpus = Corpus::new();
     let mut config = corpus.config("a");
     config.mcp_origins = vec!["https://ide.example.org:443".into()];
@@ -129,7 +130,7 @@ list_repos {"query": "nothing"} → 0 of 2 repositories; complete=yes|note: No r
 "#;
 
 #[tokio::test]
-async fn answers_say_what_there_is_or_why_there_is_nothing() {
+async fn tools_return_results_or_explain_their_absence() {
     let corpus = corpus().await;
     let (node, mut wrong) = (corpus.node().await, String::new());
     for row in ANSWERS.trim().lines() {
@@ -144,7 +145,7 @@ async fn answers_say_what_there_is_or_why_there_is_nothing() {
 }
 
 #[tokio::test]
-async fn pages_from_any_node_fit_and_have_everything_once() {
+async fn pages_from_any_node_fit_the_budget_and_have_each_result_once() {
     let corpus = corpus().await;
     let nodes = [corpus.node().await, corpus.start(corpus.config("other")).await];
     for (name, mut arguments, sign, total) in [

@@ -1,4 +1,4 @@
-//! Nodes that find one another through coordination, and go on without it.
+//! Nodes discover each other through the coordination store, and keep working without it.
 
 use crate::support::*;
 use ax_cluster::{Cluster, Member};
@@ -15,7 +15,7 @@ async fn member(corpus: &Corpus, cluster: &Cluster, id: &str) -> QueryNode {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nodes_find_one_another_and_go_on_without_coordination() {
+async fn nodes_discover_each_other_and_survive_a_coordination_outage() {
     let corpus = Corpus::new();
     for shard in 0..SHARDS {
         corpus.write(shard, &[("r", &format!("f{shard}.txt"), "needle\n")]).await;
@@ -54,7 +54,7 @@ async fn nodes_find_one_another_and_go_on_without_coordination() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_drains_gets_nothing_new() {
+async fn draining_node_receives_no_new_requests() {
     let corpus = Corpus::new();
     let embedded = EmbeddedConfig::new(corpus.dir.path().join("coordination"));
     let cluster = Cluster::new(Arc::new(EmbeddedStore::open(embedded).await.unwrap()));

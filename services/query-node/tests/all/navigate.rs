@@ -89,7 +89,7 @@ async fn symbols_are_found_by_name_in_every_repository() {
 }
 
 #[tokio::test]
-async fn a_place_leads_to_its_definition_in_another_shard() {
+async fn position_leads_to_its_definition_in_another_shard() {
     let (_corpus, node) = three_repositories().await;
     let answer = get(&node, &format!("/api/v1/definitions?{CALL}")).await.json();
     assert_eq!(answer["name"], "load");
@@ -112,7 +112,7 @@ async fn a_place_leads_to_its_definition_in_another_shard() {
 }
 
 #[tokio::test]
-async fn references_leave_out_comments_and_strings_and_say_where_they_cannot() {
+async fn references_skip_comments_and_strings_or_report_that_they_cannot() {
     let (_corpus, node) = three_repositories().await;
     let answer = get(&node, "/api/v1/references?symbol=load").await.json();
     let files: Vec<_> = answer["files"]
@@ -153,7 +153,7 @@ async fn references_leave_out_comments_and_strings_and_say_where_they_cannot() {
 }
 
 #[tokio::test]
-async fn pages_together_are_the_whole_answer() {
+async fn pages_add_up_to_the_full_result() {
     let (_corpus, node) = three_repositories().await;
     for (uri, list) in [
         ("symbols?q=load".to_owned(), "symbols"),
@@ -183,7 +183,7 @@ async fn pages_together_are_the_whole_answer() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_asked_is_refused_by_name() {
+async fn invalid_navigation_requests_get_specific_errors() {
     let (corpus, node) = three_repositories().await;
     let known = repository("acme/api");
     let home = ax_model::Router::new(SHARDS).home_of_repo(&known.name);
@@ -238,7 +238,7 @@ async fn what_cannot_be_asked_is_refused_by_name() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_node_is_asked_over_grpc_as_this_one_would_be() {
+async fn remote_navigation_over_grpc_matches_local_navigation() {
     let (corpus, _first) = three_repositories().await;
     let mut config = corpus.config("leaf");
     config.grpc = Some("127.0.0.1:0".parse().unwrap());

@@ -122,7 +122,7 @@ async fn order_and_selection_hold_over_several_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_says_nothing_is_hedged_then_asked_last() {
+async fn unresponsive_node_is_hedged_and_then_tried_last() {
     let corpus = Corpus::new();
     in_every_shard(&corpus).await;
     let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -192,7 +192,7 @@ async fn a_caller_sees_its_own_write() {
 }
 
 #[tokio::test]
-async fn a_position_that_does_not_come_is_an_error_at_the_deadline() {
+async fn unreached_position_is_an_error_at_the_deadline() {
     let corpus = Corpus::new();
     let node = corpus.node().await;
     let got = get(&node, "/api/v1/search?q=needle&wait_for=g1.0:99&timeout=300ms").await;
@@ -201,7 +201,7 @@ async fn a_position_that_does_not_come_is_an_error_at_the_deadline() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn answers_never_go_back_and_never_mix_versions() {
+async fn responses_are_monotonic_and_never_mix_versions() {
     let corpus = Corpus::new();
     let node = corpus.node().await;
     let root = node.root().clone();
@@ -263,7 +263,7 @@ fn flipped(bytes: &[u8]) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn a_cache_without_room_keeps_what_is_in_use_and_drops_what_is_not() {
+async fn full_cache_evicts_only_unused_segments() {
     let corpus = Corpus::new();
     in_every_shard(&corpus).await;
     let mut config = corpus.config("solo");

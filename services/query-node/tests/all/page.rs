@@ -25,7 +25,7 @@ fn assert_harmless(html: &str) {
 }
 
 #[tokio::test]
-async fn names_and_text_are_never_markup() {
+async fn names_and_text_are_html_escaped() {
     let (_corpus, node) = evil().await;
     let found = get(&node, "/?q=needle").await;
     assert_eq!(found.status, StatusCode::OK);
@@ -76,7 +76,7 @@ fn facets_of(page: &str) -> Vec<(String, String, String)> {
 }
 
 #[tokio::test]
-async fn every_narrowing_link_finds_as_many_files_as_it_says_and_no_others() {
+async fn each_facet_link_finds_exactly_its_stated_files() {
     let (corpus, _node) = evil().await;
     let call = "needle(a, b);\n";
     corpus.write(1, &[("other", "a.py", call), ("other", "b.rs", "hay\n")]).await;
@@ -150,7 +150,7 @@ async fn an_error_points_into_the_query() {
 }
 
 #[tokio::test]
-async fn an_error_has_links_to_what_may_be_meant() {
+async fn error_page_links_to_suggested_queries() {
     let (_corpus, node) = evil().await;
     for (query, links) in [
         ("needle lnag:rust", vec!["needle lang:rust", "\"needle lnag:rust\""]),
@@ -172,7 +172,7 @@ async fn an_error_has_links_to_what_may_be_meant() {
 }
 
 #[tokio::test]
-async fn a_pasted_place_leads_to_its_line() {
+async fn pasted_location_leads_to_its_line() {
     let (_corpus, node) = evil().await;
     for query in [
         "src/lib.rs:1:4",
@@ -186,7 +186,7 @@ async fn a_pasted_place_leads_to_its_line() {
 }
 
 #[tokio::test]
-async fn an_address_leads_to_its_repository_and_branch() {
+async fn code_host_url_leads_to_its_repository_and_branch() {
     let corpus = Corpus::new();
     let version = |text: &str, branch: &str| {
         let mut doc = doc(Ok(text));
@@ -225,7 +225,7 @@ async fn an_address_leads_to_its_repository_and_branch() {
 /// A file URL selects the version of its branch or commit, even if more than 50 versions of the
 /// file exist.
 #[tokio::test]
-async fn of_many_versions_an_address_has_one() {
+async fn file_url_selects_one_of_many_versions() {
     let corpus = Corpus::new();
     let router = ax_model::Router::new(SHARDS);
     let home = router.home_of_repo(&key("acme/shop", "x").repo).0;
@@ -277,7 +277,7 @@ async fn the_start_page_lists_and_explains() {
 }
 
 #[tokio::test]
-async fn a_name_that_turns_the_direction_of_writing_is_shown_as_what_it_is() {
+async fn bidirectional_control_characters_in_names_are_made_visible() {
     let corpus = Corpus::new();
     let path = "photo\u{202e}gpj.exe";
     corpus.write(0, &[("r\u{2067}", path, "needle\n")]).await;
@@ -291,7 +291,7 @@ async fn a_name_that_turns_the_direction_of_writing_is_shown_as_what_it_is() {
 }
 
 #[tokio::test]
-async fn of_a_line_of_megabytes_the_part_that_matches_is_shown() {
+async fn very_long_line_is_cropped_to_the_match() {
     let corpus = Corpus::new();
     let line = format!("start {} needle in the end\nshort\n", "hay ".repeat(900_000));
     corpus.write(0, &[("r.x", "a+b/long.txt", &line), ("r.x", "long.txt", "needle\n")]).await;

@@ -19,7 +19,7 @@ async fn files(node: &QueryNode, parameters: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn an_explained_answer_adds_up_over_all_shards() {
+async fn score_explanations_add_up_across_shards() {
     let corpus = uses_and_definition().await;
     let node = corpus.node().await;
     let plain = get(&node, "/api/v1/search?q=frobnicate").await.json();
@@ -44,8 +44,8 @@ async fn an_explained_answer_adds_up_over_all_shards() {
 }
 
 #[tokio::test]
-async fn the_file_of_parameters_is_followed_and_a_bad_one_refused() {
-    // the file is followed on this thread: the runtime has no other for its tasks
+async fn parameter_file_is_reloaded_and_an_invalid_one_is_rejected() {
+    // The runtime has a single thread, so the file is reloaded on this thread.
     let recorder = PrometheusBuilder::new().build_recorder();
     let _counted = metrics::set_default_local_recorder(&recorder);
     let corpus = uses_and_definition().await;
@@ -64,7 +64,7 @@ async fn the_file_of_parameters_is_followed_and_a_bad_one_refused() {
     let counted = "ax_query_ranking_refused_total 1\n";
     let refused = || async { recorder.handle().render().contains(counted) };
     eventually("bad parameters are refused", refused).await;
-    // by the defaults the definition would come first
+    // With the default parameters, the definition would rank first.
     assert_eq!(files(&node, "q=frobnicate&cache=false").await, used_first, "the old ones stay");
     std::fs::write(&path, "definition = 9\n").unwrap();
     let changed = || async { files(&node, "q=frobnicate").await == defined_first };

@@ -49,7 +49,7 @@ async fn read(address: SocketAddr, path: &str) -> String {
 const ALL: &str = "/api/v1/search?q=hay&all&lines=10000";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_client_that_takes_nothing_is_cut_off() {
+async fn client_that_does_not_read_is_disconnected() {
     let (_corpus, node) = large(|limits| limits.reader_timeout = Duration::from_millis(200)).await;
     let mut idle = asked(node.http_addr().unwrap(), ALL).await;
     idle.peek(&mut [0; 12]).await.unwrap(); // it has begun
@@ -61,7 +61,7 @@ async fn a_client_that_takes_nothing_is_cut_off() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn answers_that_nobody_takes_make_room_for_those_that_are_taken() {
+async fn unread_responses_are_evicted_for_reading_clients() {
     let (_corpus, node) = large(|limits| {
         limits.reader_timeout = NEVER;
         limits.held_answer_bytes = 80 << 20; // two and a half: found, and written as JSON
@@ -76,7 +76,7 @@ async fn answers_that_nobody_takes_make_room_for_those_that_are_taken() {
     for stream in &idle {
         let _ = stream.peek(&mut [0; 12]).await; // it is answered, refused or cut off
     }
-    // Those that are made at the same time may take the room from one another, until all are refused.
+    // Concurrent responses can exhaust the budget for each other, so that all are rejected.
     while node.root().response_budget().used() <= 32 << 20 {
         assert!(idle.len() < 16, "their answers are not held");
         let stream = asked(address, ALL).await;
@@ -92,7 +92,7 @@ async fn answers_that_nobody_takes_make_room_for_those_that_are_taken() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn streams_that_nobody_reads_hold_no_place() {
+async fn unread_streams_hold_no_search_permit() {
     let (_corpus, node) = large(|limits| {
         limits.reader_timeout = NEVER;
         (limits.max_requests, limits.max_queued) = (2, 0);
@@ -114,14 +114,15 @@ async fn streams_that_nobody_reads_hold_no_place() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_search_that_nobody_waits_for_right_now_ends_its_turn() {
+async fn unpolled_search_releases_its_permit() {
     let (_corpus, node) = large(|_| {}).await;
     let admission = Admission::new(1, 8, metrics::Gauge::noop());
     let leaf = Leaf::new(node.shards().clone(), admission, "solo");
     let options = Some(SearchOptions { timeout_ms: 60_000, ..Default::default() }); // also on a busy machine
     let readable = Some(ax_access::Readable::everything().to_message(false));
     let request = LeafRequest { query: "hay".into(), options, readable, ..Default::default() };
-    // Parsed once before, or the search would pause in the parser, before its turn.
+    // Cache the parsed query first. Otherwise, the search would pause in the parser before it takes
+    // a permit.
     leaf.search_shard(request.clone()).await.unwrap();
     let mut paused = Box::pin(leaf.search_shard(request.clone()));
     assert!(futures::poll!(&mut paused).is_pending(), "the engine works on it");

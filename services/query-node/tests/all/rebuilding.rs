@@ -1,5 +1,5 @@
-//! A shard that is being rebuilt serves its old documents, and answers say so, until one link activates the
-//! rebuilt ones.
+//! A rebuilding shard serves its old documents, and responses report this, until a manifest
+//! activates the rebuild.
 
 use crate::support::*;
 use ax_model::{Offset, OffsetRange, now_ms};
@@ -10,7 +10,7 @@ async fn answer(node: &ax_query_node::QueryNode, options: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_shard_being_rebuilt_answers_as_of_before_and_says_so() {
+async fn rebuilding_shard_serves_old_documents_and_reports_it() {
     let corpus = Corpus::new();
     corpus.write(0, &[("r", "old.txt", "needle\n")]).await;
     corpus.write(1, &[("r", "other.txt", "needle\n")]).await;

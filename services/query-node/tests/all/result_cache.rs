@@ -39,7 +39,7 @@ fn content(mut answer: Value) -> Value {
 }
 
 #[tokio::test]
-async fn the_same_again_is_the_same_answer_from_the_cache() {
+async fn repeated_search_is_served_from_the_cache() {
     let (_corpus, node) = two_shards().await;
     let first = ask(&node, "q=needle&context=1").await;
     assert_eq!(cached(&first), NONE);
@@ -59,7 +59,7 @@ async fn the_same_again_is_the_same_answer_from_the_cache() {
 }
 
 #[tokio::test]
-async fn a_publication_is_seen_at_once_and_leaves_other_shards_entries() {
+async fn publication_invalidates_only_its_own_shards_entries() {
     let (corpus, node) = two_shards().await;
     ask(&node, "q=needle").await;
     let before = ask(&node, "q=needle").await;
@@ -96,7 +96,7 @@ async fn every_publication_in_a_row_is_seen() {
 }
 
 #[tokio::test]
-async fn without_the_cache_nothing_is_read_and_nothing_is_kept() {
+async fn bypassed_cache_is_neither_read_nor_written() {
     let (_corpus, node) = two_shards().await;
     for _ in 0..2 {
         assert_eq!(cached(&ask(&node, "q=needle&cache=false").await), NONE);
@@ -114,7 +114,7 @@ async fn without_the_cache_nothing_is_read_and_nothing_is_kept() {
 }
 
 #[tokio::test]
-async fn the_stream_takes_from_it_and_adds_to_it() {
+async fn streaming_search_reads_and_fills_the_cache() {
     let (_corpus, node) = two_shards().await;
     let stream = || async {
         let got = get(&node, "/api/v1/search/stream?q=needle&all").await.text;
@@ -180,7 +180,7 @@ async fn search_that_missed_its_deadline_is_not_cached() {
 }
 
 #[tokio::test]
-async fn what_a_shard_answers_while_it_is_rebuilt_is_not_kept() {
+async fn results_of_a_rebuilding_shard_are_not_cached() {
     let (corpus, node) = two_shards().await;
     begin_rebuild(&corpus.shard(0)).await;
     eventually("the rebuild is seen", || async {

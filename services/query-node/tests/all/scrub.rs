@@ -12,8 +12,8 @@ use std::{
 
 const TEXT: &str = "a needle in the hay\n";
 
-/// Flips a bit in place, as a disk does: the file is mapped, and must not be truncated or replaced. The
-/// store's copy is packed and does not contain the text, so there it flips one in the middle.
+/// Flips a bit in place, because a mapped file must not be truncated or replaced. The store's copy
+/// is compressed and lacks the plain text, so there the bit is in the middle of the file.
 fn flip(file: &Path) {
     let bytes = fs::read(file).unwrap();
     let text = bytes.windows(TEXT.len()).position(|window| window == TEXT.as_bytes());
@@ -28,7 +28,7 @@ fn cached(corpus: &Corpus) -> Vec<PathBuf> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_bit_that_flips_under_a_running_node_is_mended() {
+async fn bit_flip_under_a_running_node_is_repaired() {
     let corpus = Corpus::new();
     corpus.write(0, &[("r", "other.txt", "nothing to see\n")]).await;
     corpus.write(0, &[("r", "a.txt", TEXT)]).await;
@@ -61,7 +61,7 @@ async fn a_bit_that_flips_under_a_running_node_is_mended() {
 
 /// When both copies are damaged, the shard is reported as missing, and nothing damaged is served.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_cannot_be_mended_is_not_served() {
+async fn unrepairable_segment_is_not_served() {
     let corpus = Corpus::new();
     corpus.write(0, &[("r", "a.txt", TEXT)]).await;
     let mut config = corpus.config("solo");

@@ -1,8 +1,9 @@
-//! A drill of half an hour in which each dependency of the cluster that `tests/cluster/cluster.sh` started loses its data
-//! once, while a push comes each second and 20 searches; it prints a table. `tests/cluster/drill.sh` runs it.
+//! A half-hour drill in which each dependency of the cluster loses its data once, during one push
+//! and 20 searches per second. `tests/cluster/drill.sh` starts the cluster and runs the drill.
 //!
-//! Each push adds one file, so that the number of files found may only grow. An answer is short that finds fewer than an
-//! earlier one, or lacks a file that was pushed half a minute before, whether it says so or not.
+//! Each push adds one file, so the number of results may only grow. A response is short if it has
+//! fewer files than an earlier one, or lacks a file that was pushed 30 seconds ago, even if it is
+//! marked as partial.
 
 use anyhow::{Context as _, ensure};
 use ax_changes::{
@@ -23,21 +24,21 @@ use std::{
 };
 use tokio::{task::JoinSet, time::MissedTickBehavior};
 
-/// What every file holds that a push adds.
+/// A word in every pushed file.
 const MARK: &str = "pushed_in_the_drill";
 const PUSH_EVERY: Duration = Duration::from_secs(1);
-/// Each searcher asks once in this time.
+/// The interval between one client's searches.
 const ASK_EVERY: Duration = Duration::from_millis(500);
 const SEARCHERS: usize = 10;
-/// What was pushed so long ago has to be found.
+/// A push must be searchable after this time.
 const FOUND_WITHIN: Duration = Duration::from_secs(30);
-/// How long the cluster has to mend itself.
+/// The deadline for the cluster to recover.
 const MENDED_WITHIN: Duration = Duration::from_secs(300);
-/// How long the store is away.
+/// The duration of the store outage.
 const STORE_AWAY: Duration = Duration::from_secs(120);
-/// How much of its latest records Kafka loses.
+/// Kafka loses the records of this most recent period.
 const RECORDS_LOST: Duration = Duration::from_secs(5);
-/// How often `ax status` is asked.
+/// The interval between calls of `ax status`.
 const STATUS_EVERY: Duration = Duration::from_secs(2);
 const REPOS: [&str; 3] = ["one", "two", "three"];
 const TOPIC: &str = "ax.changes";
@@ -62,20 +63,20 @@ const LOSSES: [(Loss, &str); 6] = [
     (Loss::Store, "the store away for two minutes"),
 ];
 
-/// What searchers saw.
+/// Statistics of the search responses.
 #[derive(Default)]
 struct Seen {
-    /// Most files that a complete answer ever held.
+    /// The highest number of files in a complete response.
     files: AtomicU64,
     /// Files that were pushed longer ago than [`FOUND_WITHIN`].
     due: AtomicU64,
     answers: AtomicU64,
     failed: AtomicU64,
-    /// Short, and said so.
+    /// Short responses that were marked as partial.
     partial: AtomicU64,
-    /// Short, and silent.
+    /// Short responses that were not marked as partial.
     short: AtomicU64,
-    /// Milliseconds for which `ax status` said that something is wrong.
+    /// Milliseconds during which `ax status` reported a problem.
     unwell: AtomicU64,
 }
 
@@ -155,7 +156,7 @@ pub async fn run(minutes: f64) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// How many of the files that each push to their repository changes are not as the last one left them.
+/// Counts the repeatedly changed files that do not have the content of their last push.
 async fn stale(front: &Api, pushed: u64) -> anyhow::Result<usize> {
     let mut num_stale = 0;
     for last in pushed.saturating_sub(REPOS.len() as u64)..pushed {
@@ -177,7 +178,7 @@ impl Cluster {
         Ok(Self { home: home.into() })
     }
 
-    /// What `cluster.sh` prints.
+    /// Runs `cluster.sh`, and returns its output.
     async fn command(&self, args: &[&str]) -> anyhow::Result<String> {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../cluster/cluster.sh");
         let done = tokio::process::Command::new(script).args(args).output().await?;
@@ -242,7 +243,7 @@ async fn repos(cluster: &Cluster, front: &Api) -> anyhow::Result<Vec<GitRepo>> {
     Ok(repos)
 }
 
-/// A commit each second, to one repository after another, of one new file and one that changes.
+/// Commits one new and one changed file every second, to each repository in turn.
 async fn push(
     repos: Vec<GitRepo>,
     pushed: Arc<AtomicU64>,
@@ -287,7 +288,7 @@ async fn search(front: Api, seen: Arc<Seen>) {
     }
 }
 
-/// Follows how many files have to be found by now.
+/// Tracks the number of files that must be searchable by now.
 async fn watch_due(pushed: Arc<AtomicU64>, seen: Arc<Seen>) {
     let (mut every, mut recent) = (tokio::time::interval(PUSH_EVERY), VecDeque::new());
     loop {
@@ -301,7 +302,7 @@ async fn watch_due(pushed: Arc<AtomicU64>, seen: Arc<Seen>) {
     }
 }
 
-/// Adds up for how long `ax status` says that something is wrong.
+/// Adds up the time during which `ax status` reports a problem.
 async fn watch_status(front: Api, seen: Arc<Seen>) {
     let mut every = tokio::time::interval(STATUS_EVERY);
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -341,7 +342,7 @@ async fn lose(cluster: &Cluster, loss: Loss, phase: Duration) -> anyhow::Result<
     }
 }
 
-/// Until everything is found that was pushed up to now, and all query nodes are ready.
+/// Waits until all pushes so far are searchable, and all query nodes are ready.
 async fn mended(cluster: &Cluster, seen: &Seen, pushed: &AtomicU64) -> anyhow::Result<Duration> {
     let (began, wanted) = (Instant::now(), pushed.load(SeqCst));
     eventually(MENDED_WITHIN, "what was pushed is found", async || {

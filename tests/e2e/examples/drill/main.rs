@@ -13,7 +13,7 @@ enum Drill {
     Losses { minutes: f64 },
     /// Many short faults that overlap, in network namespaces: `faults.sh`.
     Faults {
-        /// For logs and data.
+        /// The directory for logs and data.
         folder: PathBuf,
         #[arg(value_parser = value_parser!(u64).range(1..=10_000))]
         faults: u64,

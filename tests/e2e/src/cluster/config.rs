@@ -4,7 +4,8 @@ use super::{BUCKET, Settings};
 use ax_changes::kafka::KafkaConfig;
 use ax_harness::{Etcd, S3};
 
-/// What every role reads; what differs per process comes by variables.
+/// The configuration that all roles share. Environment variables supply the settings of each
+/// process.
 pub(super) fn roles(settings: &Settings, etcd: &Etcd, kafka: &KafkaConfig, s3: &S3) -> String {
     format!(
         r#"

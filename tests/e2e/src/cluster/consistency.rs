@@ -1,4 +1,5 @@
-//! Waits until a whole cluster is quiet and holds what git holds. If that takes too long, says where each part stands.
+//! Waits until a cluster is idle and matches git. On a timeout, reports the state of each
+//! component.
 
 use super::{Cluster, GENERATION};
 use crate::{Documents, fold};
@@ -12,12 +13,12 @@ use std::{
     time::Duration,
 };
 
-/// Deadline for each question about where it got stuck. Some may hang for the same reason.
+/// The deadline for each diagnostic request, which could hang for the same reason as the cluster.
 const ASKED_WITHIN: Duration = Duration::from_secs(5);
 
 impl Cluster {
-    /// Waits until everything is quiet and equal: git (`wanted`), the change stream, the segments,
-    /// and what each of `nodes` answers; and checks every shard's chain of manifests.
+    /// Waits until git (`wanted`), the change stream, the segments and the responses of all `nodes`
+    /// agree. Also checks every shard's manifest chain.
     ///
     /// # Errors
     /// One that says where each part of the cluster stands.
@@ -52,7 +53,7 @@ impl Cluster {
             wanted.expect("by the segments", &self.indexed().await?)
         })
         .await?;
-        // Once more: what came last may have been something old.
+        // Check again, because a stale record may have arrived last.
         for name in nodes {
             eventually(within, "it stays so", async || self.shows(name, wanted).await).await?;
         }
@@ -79,8 +80,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Where each part stands: which of stream, segments and nodes are as wanted, each shard's position and last
-    /// writer, and the status that a user would see.
+    /// Describes whether the stream, the segments and the nodes match git, each shard's position
+    /// and last writer, and the cluster's status.
     async fn standing(&self, wanted: &Documents, nodes: &[&str]) -> String {
         let mut text = String::from("where it stands:\n");
         let streamed = ask(async {

@@ -24,7 +24,7 @@ use std::{
 };
 use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 
-/// The names of the processes that are ours, in the order in which they are started.
+/// The names of the `ax` processes, in start order.
 pub const ROLES: [&str; 6] =
     ["coordinator", "indexer-1", "indexer-2", "ingest", "query-1", "query-2"];
 
@@ -34,7 +34,7 @@ pub const QUERY_NODES: [&str; 2] = ["query-1", "query-2"];
 const GENERATION: Generation = Generation(1);
 const BUCKET: &str = "automatosx";
 
-/// A cold start of a debug build on a machine that compiles beside it.
+/// The deadline for a cold start of a debug build on a busy machine.
 const READY_WITHIN: Duration = Duration::from_secs(180);
 
 /// Limits the clusters that run at the same time to one per core, from two to four. A cluster
@@ -46,13 +46,14 @@ static CLUSTER_SLOTS: LazyLock<Semaphore> = LazyLock::new(|| {
 /// How a cluster is set up.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Shards.
+    /// The number of shards.
     pub shards: u32,
-    /// Lease of a member; the dead are noticed after this. The default is long enough for a busy machine.
+    /// The lease duration, after which a dead member is detected. The default is long enough for a
+    /// busy machine.
     pub lease_ttl: Duration,
     /// How long old manifests are kept. A test that wants whole chains keeps them longer than it runs.
     pub keep: Duration,
-    /// At how many bytes etcd refuses writes; zero takes its default.
+    /// etcd's quota in bytes. Zero selects its default.
     pub etcd_quota: u64,
     /// Whether the cluster gets its own Kafka broker, which the test may stop or damage.
     pub has_own_broker: bool,
@@ -88,7 +89,7 @@ impl Default for Settings {
 /// A running cluster: etcd, Kafka, S3, one process for each of [`ROLES`], and HAProxy in front of the
 /// query nodes. Dropping it kills everything; logs and data stay until the next run of the same name.
 pub struct Cluster {
-    // In this order: the roles go first, so that none logs the end of its servers.
+    // This field is dropped first, so that no role logs errors about stopped backends.
     nodes: BTreeMap<&'static str, Node>,
     etcd: Etcd,
     kafka: Broker,
@@ -134,17 +135,17 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// The address that users have: the balancer's.
+    /// Returns a client of the load balancer.
     pub fn front(&self) -> anyhow::Result<Api> {
         self.api("haproxy")
     }
 
-    /// One node's own address.
+    /// Returns a client of one node.
     pub fn api(&self, name: &str) -> anyhow::Result<Api> {
         Api::new(format!("http://127.0.0.1:{}", self.node(name)?.port))
     }
 
-    /// Kills a process outright.
+    /// Kills a process with SIGKILL.
     pub fn kill9(&mut self, name: &str) -> anyhow::Result<()> {
         self.process(name)?.kill9()
     }
@@ -168,17 +169,17 @@ impl Cluster {
         self.etcd.restart().await
     }
 
-    /// Starts a role again without waiting: for one that cannot become ready.
+    /// Restarts a role without waiting until it is ready.
     pub fn spawn_again(&mut self, name: &str) -> anyhow::Result<()> {
         self.process(name)?.restart()
     }
 
-    /// Stops a process in its tracks.
+    /// Pauses a process.
     pub fn pause(&mut self, name: &str) -> anyhow::Result<()> {
         self.process(name)?.pause()
     }
 
-    /// Lets a paused process go on.
+    /// Resumes a paused process.
     pub fn resume(&mut self, name: &str) -> anyhow::Result<()> {
         self.process(name)?.resume()
     }
@@ -201,8 +202,8 @@ impl Cluster {
         &self.etcd
     }
 
-    /// Kafka goes down and loses what each shard's stream holds from these positions on, as by a power failure
-    /// before it was flushed; then it starts again.
+    /// Restarts Kafka without the records from these positions onwards, as after a power failure
+    /// before a flush.
     pub async fn lose_end_of_stream(&mut self, ends: &[u64]) -> anyhow::Result<()> {
         for (shard, end) in (0..).zip(ends) {
             self.kafka.own()?.lose_end(&self.topic, shard, *end)?;
@@ -210,7 +211,7 @@ impl Cluster {
         self.kafka.own()?.restart().await
     }
 
-    /// The way to etcd of the one role that [`Settings::cut_off`] names.
+    /// Returns the proxy between etcd and the role in [`Settings::cut_off`].
     pub fn etcd_of_one(&self) -> &Proxy {
         &self.etcd_of_one
     }
@@ -225,7 +226,7 @@ impl Cluster {
         self.kafka.get().logs()
     }
 
-    /// Where a role keeps what it has on its own disk.
+    /// Returns a role's data directory.
     pub fn data_of(&self, name: &str) -> PathBuf {
         self.folder.join("data").join(name)
     }
@@ -299,7 +300,7 @@ impl Cluster {
         self.ready(name).await
     }
 
-    /// Sets a variable for the roles that are started anew from now on.
+    /// Sets a variable for later calls of [`Self::start_anew`].
     pub fn set_variable(&mut self, name: &'static str, value: &str) {
         self.settings.variables.push((name, value.to_owned()));
     }
@@ -352,7 +353,7 @@ impl Cluster {
     }
 }
 
-/// An empty folder of this name beside the test's own build.
+/// Creates an empty directory with this name in the target directory.
 async fn fresh_folder(name: &str) -> anyhow::Result<PathBuf> {
     let binary = ax::binary().await?;
     let target =

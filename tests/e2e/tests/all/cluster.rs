@@ -1,7 +1,6 @@
-//! The cluster under `kill -9`: with changes flowing and queries asked all the while, each process in
-//! turn is killed outright. Query nodes speak mutual TLS with one another. Afterwards git, the change stream, the segments and both query nodes must
-//! agree (I1, I2), every chain of manifests must be whole (I3, I4), and no query may have failed or
-//! come back incomplete (I8).
+//! Kills each process in turn with SIGKILL, during pushes and queries. Query nodes use mutual TLS.
+//! Afterwards, git, the change stream, the segments and both query nodes must agree (I1, I2), every
+//! manifest chain must be valid (I3, I4), and no query may have failed or been incomplete (I8).
 
 use crate::support::{CONSISTENT_WITHIN, Drill, Rehearsal};
 use anyhow::ensure;
@@ -15,8 +14,7 @@ use std::time::{Duration, Instant};
 /// A generous deadline for a file to be searchable again after a kill.
 const FRESH_WITHIN: Duration = Duration::from_secs(180);
 
-/// Who is killed, and whether a file must become searchable while it is dead: its work is taken over
-/// by another, or not needed for that.
+/// Each process to kill, and whether a push must become searchable while it is down.
 const KILLS: [(&str, bool); 9] = [
     ("indexer-1", true),
     ("indexer-2", true),
@@ -30,8 +28,9 @@ const KILLS: [(&str, bool); 9] = [
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nothing_is_lost_and_no_query_fails_whoever_dies() {
-    // Long enough for each link to be checked after some drill, short enough to be collected.
+async fn killing_any_process_loses_no_data_and_fails_no_query() {
+    // Manifests are retained long enough to be checked after a kill, but are still collected during
+    // the test.
     let authority = Authority::new().unwrap();
     let variables = between_nodes(&authority).unwrap();
     let keep = Duration::from_secs(30);
@@ -49,7 +48,7 @@ async fn nothing_is_lost_and_no_query_fails_whoever_dies() {
     crate::support::print(&drills, rehearsal.probe.slowest(), rehearsal.probe.answered());
 }
 
-/// Has query nodes speak mutual TLS.
+/// Configures mutual TLS between query nodes.
 pub fn between_nodes(authority: &Authority) -> anyhow::Result<Vec<(&'static str, String)>> {
     let Identity { certificate, key } = authority.sign("node", &["query.automatosx"])?;
     let files = [
@@ -88,8 +87,8 @@ async fn kill_one(
     Ok(Drill { name, fresh_after, settled_after: killed_at.elapsed() })
 }
 
-/// Coordination, its store and the stream all gone at once: nothing new comes, and every query is
-/// still answered completely.
+/// With the coordinator, etcd and Kafka all down, indexing stops but queries still return complete
+/// results.
 async fn without_coordination_and_stream(rehearsal: &mut Rehearsal) -> anyhow::Result<Drill> {
     const GONE: [&str; 3] = ["coordinator", "etcd", "kafka"];
     let churn = Churn::start(rehearsal.take_state()?);
@@ -155,7 +154,7 @@ async fn wait_for_sees_an_own_push_across_a_failover(
     rehearsal.probe.check()
 }
 
-/// The collector worked all the while (I10): what it left was enough for every check above.
+/// Checks that garbage collection ran during the test (I10), so the earlier checks also cover it.
 async fn old_manifests_were_collected(rehearsal: &Rehearsal) -> anyhow::Result<()> {
     eventually(CONSISTENT_WITHIN, "old manifests are collected", async || {
         for shard in 0..rehearsal.cluster.shards() {

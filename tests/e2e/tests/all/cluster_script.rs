@@ -1,5 +1,5 @@
-//! `make cluster` as a person uses it: started, searched through the balancer, a node killed, looked at
-//! and stopped, with nothing left behind.
+//! Starts the cluster of `make cluster`, searches it, kills a node, and checks that stopping it
+//! leaves no process running.
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::{Api, GitRepo, ax, metrics::Page, probe::Probe};
@@ -12,10 +12,10 @@ use std::{
     time::Duration,
 };
 
-/// A first start formats Kafka's and etcd's data, on a machine that compiles beside it.
+/// Long enough for a first start, which formats Kafka's and etcd's storage, on a busy machine.
 const DONE_WITHIN: Duration = Duration::from_secs(240);
 const SHOWN_WITHIN: Duration = Duration::from_secs(180);
-/// The ports behind the front start this much after it.
+/// The offset of the internal ports from the load balancer's port.
 const BEHIND: u16 = 10_000;
 const NUM_BEHIND: u16 = 13;
 /// The HTTP ports of `query-1` and `query-2`, relative to [`BEHIND`].
@@ -42,7 +42,7 @@ impl Script {
         ]
     }
 
-    /// Runs one of its words; whether it succeeded, and what it printed.
+    /// Runs a subcommand, and returns whether it succeeded and its output.
     async fn run(&self, args: &[&str]) -> anyhow::Result<(bool, String)> {
         let mut spec = Spec::new(format!("cluster.sh {args:?}"), Self::path()).args(args);
         for (name, value) in self.variables() {
@@ -53,7 +53,7 @@ impl Script {
         Ok((status.success(), process.log()?))
     }
 
-    /// Runs one of its words, which must succeed.
+    /// Runs a subcommand that must succeed.
     async fn ok(&self, args: &[&str]) -> anyhow::Result<String> {
         let (succeeded, printed) = self.run(args).await?;
         ensure!(succeeded, "{args:?}: {printed}");
@@ -81,7 +81,7 @@ impl Script {
             .collect()
     }
 
-    /// Those that run; one that ended and was not reaped is gone.
+    /// Returns the running processes, excluding zombies.
     fn running(&self) -> anyhow::Result<Vec<String>> {
         let is_running = |pid: u32| {
             let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
@@ -93,7 +93,8 @@ impl Script {
 }
 
 impl Drop for Script {
-    /// Also after a failure: the processes are in sessions of their own and would outlive the test.
+    /// Stops the cluster even after a failure, because its processes have their own sessions and
+    /// would outlive the test.
     fn drop(&mut self) {
         let stopped = Command::new(Self::path()).arg("down").envs(self.variables()).output();
         if std::thread::panicking() {
@@ -102,7 +103,7 @@ impl Drop for Script {
     }
 }
 
-/// A port whose fellows behind are free too: below the range that the kernel gives to clients.
+/// Returns a free port whose internal ports are also free, below the ephemeral range.
 fn free_front() -> anyhow::Result<u16> {
     let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
     let start = u16::try_from(std::process::id() % 90)?;
@@ -145,7 +146,7 @@ async fn a_cluster_by_script_survives_a_kill_and_leaves_nothing_behind() {
     script.ok(&["down"]).await.unwrap(); // a second time does no harm
 }
 
-/// Somebody else listens on the front, or on a port behind it: nothing is started.
+/// Nothing is started if any of the ports is in use.
 async fn a_taken_port_is_named(script: &Script) -> anyhow::Result<()> {
     for (port, whose) in [(script.front, "haproxy"), (script.front + BEHIND + 1, "etcd")] {
         let _taken = TcpListener::bind(("127.0.0.1", port))?;
@@ -158,7 +159,7 @@ async fn a_taken_port_is_named(script: &Script) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Added and searched by the commands that `up` prints.
+/// Adds and searches a repository with the commands that `up` prints.
 async fn by_the_client(script: &Script, base: &str, repo: &GitRepo) -> anyhow::Result<()> {
     let source = repo.path().display().to_string();
     let added = ax::client(base, &["repos", "add", &source, "--wait"]).await?;
@@ -173,8 +174,8 @@ async fn by_the_client(script: &Script, base: &str, repo: &GitRepo) -> anyhow::R
     Ok(())
 }
 
-/// Each role, the port of its metrics behind the front, and what it must show once a repository was
-/// imported and searched: rate, errors and duration, lag and freshness.
+/// Each role, the offset of its metrics port, and the metrics that it must export after an import
+/// and a search.
 const METRICS: [(&str, u16, &[&str]); 4] = [
     ("coordinator", 6, &["ax_coordinator_leading", "ax_coordinator_plan_seconds"]),
     (

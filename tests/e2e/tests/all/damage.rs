@@ -1,5 +1,5 @@
-//! Bad records in the stream, and bits that flip where segments are kept: seen, named, never served
-//! (I15), and no reason for anything else to stop.
+//! Invalid stream records and corrupt segments are detected, reported and never served (I15). They
+//! stop nothing else.
 
 use crate::support::{CONSISTENT_WITHIN, Rehearsal};
 use anyhow::{Context as _, ensure};
@@ -22,7 +22,7 @@ use std::{
 const NOTICED_WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn damage_is_seen_and_never_served() {
+async fn damage_is_detected_and_never_served() {
     // The damage must stay until the test has seen it. `store_damage.rs` tests the repair.
     let variables = vec![("AX_INDEXER__CHECK_STORE_SECONDS", "0".to_owned())];
     let settings = Settings { variables, ..Settings::default() };
@@ -34,8 +34,8 @@ async fn damage_is_seen_and_never_served() {
     rehearsal.no_alarms().unwrap();
 }
 
-/// A record that does not decode and one in the wrong partition: their shards go on, `ax status` lists
-/// them, and `ax replay` puts them back into the stream (where they are set aside again).
+/// An undecodable record and a misrouted record are quarantined while indexing continues. `ax
+/// status` lists them, and after `ax replay` they are quarantined again.
 async fn poison_is_set_aside(rehearsal: &mut Rehearsal) -> anyhow::Result<()> {
     let garbage = NewRecord {
         partition: ShardId(0),
@@ -122,8 +122,7 @@ async fn replay(rehearsal: &Rehearsal, shard: u32, offset: u64) -> anyhow::Resul
     Ok(())
 }
 
-/// A bit flips in a file that a query node keeps: it sees that when it opens the file, fetches the
-/// segment again, and answers as before.
+/// A query node detects a bit flip when it opens a cached segment, and downloads the segment again.
 async fn a_damaged_cache_is_fetched_again(rehearsal: &mut Rehearsal) -> anyhow::Result<()> {
     let node = QUERY_NODES[0];
     rehearsal.cluster.kill9(node)?;
@@ -142,8 +141,8 @@ async fn a_damaged_cache_is_fetched_again(rehearsal: &mut Rehearsal) -> anyhow::
     rehearsal.wait_until_consistent().await
 }
 
-/// A bit flips in a segment's object, and no node has a copy: what cannot be shown is said to be
-/// missing, and everything else is shown. Once the object is right again, so is the answer.
+/// If a stored segment is corrupt and no node has a copy, responses report the gap and return
+/// everything else. They are complete again once the object is repaired.
 async fn a_damaged_segment_is_not_served(rehearsal: &mut Rehearsal) -> anyhow::Result<()> {
     let wanted = rehearsal.wanted().await?;
     let head = rehearsal.cluster.shard(0)?.head().await?.context("shard 0 was published")?;

@@ -10,7 +10,7 @@ fn one(path: &str, blob: &str) -> Documents {
 }
 
 #[test]
-fn a_version_counts_once() {
+fn duplicate_version_is_rejected() {
     let mut documents = one("a", "1");
     let key = Key { repo: "r".into(), path: "a".into() };
     assert!(documents.add(key, "1".into(), ["main".into()]).is_err());

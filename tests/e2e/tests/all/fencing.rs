@@ -1,5 +1,5 @@
-//! An owner that stood still while its shards went to another. When it wakes it must publish nothing:
-//! the manifest chain refuses it, and it says so (I4, I5).
+//! An indexer is paused while its shards are reassigned. When it resumes, the manifest chain must
+//! reject its writes, and it must report that it was fenced (I4, I5).
 
 use crate::support::{CONSISTENT_WITHIN, EVERGREEN, EVERGREEN_FILES, Rehearsal};
 use anyhow::{Context as _, ensure};
@@ -8,10 +8,10 @@ use ax_harness::{Fault, eventually};
 use serde_json::Value;
 use std::time::Duration;
 
-/// The process that stands still; the one whose way to etcd can be cut.
+/// The process to pause. Its connection to etcd can be cut.
 const SLEEPER: &str = "indexer-1";
 const MOVED_WITHIN: Duration = Duration::from_secs(180);
-/// Restarts of etcd's connection and a lease, with room to spare.
+/// Long enough for etcd reconnections and the expiry of a lease.
 const NOTICED_WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -23,8 +23,8 @@ async fn an_owner_that_wakes_up_late_is_fenced() {
     rehearsal.no_alarms().unwrap();
 }
 
-/// The worst case: it cannot even learn that its shards were given away, so that only the store can
-/// stop it. It reads the pushes as the new owner did, builds its segments, and fails to publish.
+/// In the worst case, the indexer cannot learn of the reassignment, so only the store can fence it.
+/// It reads the pushes, builds segments, and fails to publish them.
 async fn wakes_up_uninformed(rehearsal: &mut Rehearsal) -> anyhow::Result<()> {
     let lost = wait_until_it_owns_shards(rehearsal).await?;
     rehearsal.cluster.pause(SLEEPER)?;
@@ -44,7 +44,8 @@ async fn wakes_up_uninformed(rehearsal: &mut Rehearsal) -> anyhow::Result<()> {
     rehearsal.probe.check()
 }
 
-/// The common case: it wakes and may hear of the new owner before or after it tries to publish.
+/// In the common case, the indexer learns of the new owner either before or after it tries to
+/// publish.
 async fn wakes_up(rehearsal: &mut Rehearsal) -> anyhow::Result<()> {
     let lost = wait_until_it_owns_shards(rehearsal).await?;
     rehearsal.cluster.pause(SLEEPER)?;
@@ -56,8 +57,8 @@ async fn wakes_up(rehearsal: &mut Rehearsal) -> anyhow::Result<()> {
     rehearsal.probe.check()
 }
 
-/// The other node asks it for its share of the shards, hears nothing, and asks a replica in time.
-/// (What the balancer sent to the node itself waits with it, so that it is not looked at here.)
+/// The other node hedges its requests for the paused node's shards to a replica. Requests that the
+/// load balancer sends to the paused node would block, so they are not checked.
 async fn a_query_node_that_stands_still_is_passed_by(
     rehearsal: &mut Rehearsal,
 ) -> anyhow::Result<()> {
@@ -139,7 +140,7 @@ async fn says_fenced(rehearsal: &mut Rehearsal, shard: u32) -> anyhow::Result<()
         .await
 }
 
-/// No link at or after the take-over's epoch is the sleeper's.
+/// Checks that the paused indexer wrote no manifest from the takeover's epoch onwards.
 async fn unchanged(
     cluster: &Cluster,
     lost: &[(u32, String)],

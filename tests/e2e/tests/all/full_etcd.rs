@@ -1,5 +1,5 @@
-//! etcd refuses writes for want of room. Searching and indexing go on, with what is pushed too; `ax status` says what is
-//! wrong and what to type, and once that is typed all is as before.
+//! etcd exceeds its quota and rejects writes. Searches and indexing continue. `ax status` reports
+//! the problem with the commands that fix it, and those commands restore the cluster.
 
 use anyhow::{Context as _, ensure};
 use ax_changes::{ChangeLog as _, codec};
@@ -15,7 +15,7 @@ use tokio::process::Command;
 const WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_etcd_stops_neither_searches_nor_indexing_and_says_what_to_type() {
+async fn full_etcd_stops_neither_searches_nor_indexing_and_status_shows_the_remedy() {
     // A full etcd grants no new lease, so a process that lost its lease under load could not rejoin.
     let lease_ttl = Duration::from_secs(10);
     let settings = Settings { etcd_quota: 16 << 20, lease_ttl, ..Settings::default() };
@@ -30,7 +30,7 @@ async fn a_full_etcd_stops_neither_searches_nor_indexing_and_says_what_to_type()
     let said = told(&cluster).await.unwrap();
     append(&cluster, "second.txt").await.unwrap();
     front.wait_for_count("needle", 2, WITHIN).await.unwrap();
-    // A query node that starts now cannot join, and answers.
+    // A query node that starts now cannot join the cluster, but still serves searches.
     cluster.kill9("query-1").unwrap();
     cluster.restart("query-1").await.unwrap();
     let restarted = cluster.api("query-1").unwrap();
@@ -39,7 +39,7 @@ async fn a_full_etcd_stops_neither_searches_nor_indexing_and_says_what_to_type()
     push(&repo, "fourth.txt").await.unwrap();
     front.wait_for_count("needle", 4, WITHIN).await.unwrap();
 
-    // Nobody can take over from an indexer that ends now, and both the status and the answers say so.
+    // No indexer can take over now. Both the status and search responses must report that.
     cluster.kill9("indexer-1").unwrap();
     eventually(WITHIN, "its shards are named", async || {
         let output = ax::client(front.base(), &["status"]).await?;
@@ -76,7 +76,7 @@ async fn push(repo: &GitRepo, path: &str) -> anyhow::Result<()> {
     repo.commit(path).await.map(drop)
 }
 
-/// What ingest would have appended before etcd was full.
+/// Appends the records that ingest would have emitted before etcd was full.
 async fn append(cluster: &Cluster, path: &str) -> anyhow::Result<()> {
     let key = DocKey::new(RepoName::new("streamed")?, path)?;
     let text = Bytes::from_static(b"needle\n");
@@ -99,7 +99,7 @@ async fn append(cluster: &Cluster, path: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Another user of this etcd writes until it refuses.
+/// Writes to etcd until it exceeds its quota.
 async fn fill(cluster: &Cluster) -> anyhow::Result<()> {
     let value = cluster.repos().join("a megabyte");
     std::fs::write(&value, vec![b'x'; 1 << 20])?;
@@ -115,7 +115,7 @@ async fn fill(cluster: &Cluster) -> anyhow::Result<()> {
     anyhow::bail!("it takes whatever it gets")
 }
 
-/// What `ax status` prints of it, as soon as it does.
+/// Waits until `ax status` reports the problem, and returns the report.
 async fn told(cluster: &Cluster) -> anyhow::Result<String> {
     let front = cluster.front()?;
     eventually(WITHIN, "`ax status` tells", async || {

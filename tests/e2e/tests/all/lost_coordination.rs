@@ -1,6 +1,6 @@
-//! Coordination loses all that it knows: registrations and checkpoints come back from the object store
-//! without anybody's help, new commits are indexed, and no document is away at any moment, whoever
-//! registers a repository again meanwhile (I1, I8).
+//! The coordination store loses all its data. Registrations and checkpoints are restored
+//! automatically from the object store, and new commits are indexed. No document is ever missing,
+//! even if a repository is registered again meanwhile (I1, I8).
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::{
@@ -59,7 +59,7 @@ async fn an_emptied_etcd_is_filled_again() {
     })
     .await
     .unwrap();
-    // What is said of each is true again, though nothing moved.
+    // Each repository's status is restored, although it has no new commits.
     done(&front, &["idle", "steady"]).await.unwrap();
     is_missed(&front, "gone").await.unwrap();
     register(&front, &idle).await.unwrap();
@@ -89,7 +89,7 @@ async fn a_standalone_server_finds_its_records_again() {
     fs::remove_dir_all(data.join("coordination")).unwrap();
     drop(server);
 
-    // On a machine with another number of cores.
+    // Simulate a machine with a different number of cores.
     let mut server = Standalone::spawn(&data, &[], &[("AX_CLUSTER__SHARDS", "2")]).await.unwrap();
     server.ready().await.unwrap();
     let probe = Probe::start_allowing(server.api(), "number", FILES, IMPORTING);
@@ -114,7 +114,7 @@ async fn register(api: &Api, repo: &GitRepo) -> anyhow::Result<()> {
     api.register(source, repo.name()).await
 }
 
-/// Waits until their imports have ended, checkpoints included, and nothing is said to be wrong.
+/// Waits until the imports and their checkpoints are complete, without any reported failure.
 async fn done(api: &Api, names: &[&str]) -> anyhow::Result<()> {
     for name in names {
         eventually(WITHIN, "it is imported", async || {
@@ -128,7 +128,7 @@ async fn done(api: &Api, names: &[&str]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Waits until a repository is said to be gone.
+/// Waits until a repository is reported as missing.
 async fn is_missed(api: &Api, name: &str) -> anyhow::Result<()> {
     eventually(WITHIN, "it is missed", async || {
         let repo = api.repo(name).await?;

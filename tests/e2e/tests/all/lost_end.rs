@@ -1,5 +1,6 @@
-//! Kafka acknowledges before it has flushed. Here it loses the end of every shard's stream, which then grows beyond
-//! the old positions. Nobody does anything about it, and nothing is missing: neither from search nor from the stream.
+//! Kafka acknowledges writes before it flushes them. Here it loses the end of every partition,
+//! which then grows past the old positions. Both the stream and the index must recover
+//! automatically.
 
 use ax_changes::ChangeLog as _;
 use ax_e2e::{
@@ -13,11 +14,11 @@ use std::time::Duration;
 
 const WITHIN: Duration = Duration::from_secs(120);
 const FILES: u64 = 40;
-/// More than a checkpoint remembers of the states before.
+/// More than the number of earlier states that a checkpoint records.
 const PUSHES: u64 = 10;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_kafka_lost_is_emitted_and_indexed_again() {
+async fn records_that_kafka_lost_are_emitted_and_indexed_again() {
     // No role is killed here, so no lease needs to expire.
     let settings = Settings {
         lease_ttl: Duration::from_secs(60),
@@ -42,7 +43,8 @@ async fn what_kafka_lost_is_emitted_and_indexed_again() {
     cluster.wait_until_consistent(&wanted, &QUERY_NODES, WITHIN).await.unwrap();
     let ends = ends(&cluster).await.unwrap();
 
-    // What is lost: files that changed, came and went, the removal of a repository, and many a push after them.
+    // The lost records cover changed, added and deleted files, a repository's removal, and many
+    // later pushes.
     for n in 0..FILES / 2 {
         repo.write(&format!("src/file{n}.txt"), format!("changed {n}\n")).unwrap();
         repo.write(&format!("src/new{n}.txt"), format!("new {n}\n")).unwrap();

@@ -1,6 +1,5 @@
-//! Spans over OTLP, received by a real collector: one trace from a push to the manifest that shows it
-//! and the nodes that opened it; one from a search request to each leaf. And a collector that is away
-//! or slow costs spans, nothing else.
+//! Traces received by an OTLP collector: from a push to its manifest and the nodes that open it,
+//! and from a search to each leaf. An unavailable or slow collector must only cause lost spans.
 
 use anyhow::{Context as _, ensure};
 use ax_changes::{ChangeLog as _, ReadLimits, codec};
@@ -22,12 +21,12 @@ const ASKED: &str = "content:needle";
 const SECRET: &str = "a secret of the webhook";
 /// The caller's span in every trace that a test begins.
 const CALLER: &str = "00f067aa0ba902b7";
-/// An end that waits for no collector for longer than the flush may take.
+/// The deadline for a shutdown, including the flush of spans.
 const ENDED_WITHIN: Duration = Duration::from_secs(180);
 const SHOWN_WITHIN: Duration = Duration::from_secs(180);
 const SHARDS: u32 = 4;
 
-/// Settings under which only a webhook makes ingest look.
+/// Returns settings under which only a webhook triggers a sync.
 fn variables(collector: &str) -> Vec<(&'static str, String)> {
     vec![
         ("AX_TELEMETRY__OTLP_ENDPOINT", collector.to_owned()),
@@ -74,7 +73,7 @@ async fn repo_with(folder: &Path, name: &str, word: &str) -> anyhow::Result<GitR
     Ok(repo)
 }
 
-/// What a push's trace names: the manifest of a batch.
+/// The manifest that a push's trace refers to.
 #[derive(Debug)]
 struct Shown {
     shard: String,
@@ -164,7 +163,7 @@ async fn a_trace_goes_from_a_push_to_the_manifest_and_from_a_search_to_its_leave
     a_push_without_a_trace(&cluster, &collector, &repos[0]).await.unwrap();
     two_pushes_in_one_batch(&mut cluster, &collector, &repos).await.unwrap();
     a_search(&cluster, &collector).await.unwrap();
-    // A look that finds nothing is not worth a trace.
+    // A sync without changes must not produce a trace.
     assert!(collector.spans().iter().all(|span| span.name != "sync" || !span.parent.is_empty()));
 }
 
@@ -232,8 +231,8 @@ async fn a_push_without_a_trace(
     whole(collector, &webhook.trace, "", repo.name(), &QUERY_NODES).await.map(drop)
 }
 
-/// Both indexers sleep while two repositories are pushed; one batch then has both, and each trace names
-/// the manifest.
+/// Two repositories are pushed while the indexers are paused. One batch then contains both pushes,
+/// and each trace refers to its manifest.
 async fn two_pushes_in_one_batch(
     cluster: &mut Cluster,
     collector: &Collector,
@@ -280,7 +279,7 @@ async fn two_pushes_in_one_batch(
     Ok(())
 }
 
-/// From the caller's header to the root and each leaf, of both nodes.
+/// Checks a search's trace from the caller's header to the root and the leaves on both nodes.
 async fn a_search(cluster: &Cluster, collector: &Collector) -> anyhow::Result<()> {
     let mut asked = Vec::new();
     for (name, number) in QUERY_NODES.iter().zip(21..) {
@@ -327,8 +326,8 @@ fn leaf(trace: &Trace, search: &str, shard: u32) -> anyhow::Result<String> {
     Ok(found.node.clone())
 }
 
-/// A standalone server that sends its spans to `collector`, with a repository; and where its webhooks
-/// are taken.
+/// Starts a standalone server with a repository that exports spans to `collector`. Also returns its
+/// webhook address.
 async fn standalone(folder: &Path, collector: &str) -> anyhow::Result<(Standalone, String)> {
     let repo = repo_with(folder, "traced", "needle").await?;
     let webhooks = format!("127.0.0.1:{}", free_port()?);
@@ -342,7 +341,7 @@ async fn standalone(folder: &Path, collector: &str) -> anyhow::Result<(Standalon
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_standalone_server_traces_and_sends_the_last_spans_when_it_is_told_to_end() {
+async fn standalone_server_flushes_its_spans_on_shutdown() {
     let folder = tempfile::tempdir().unwrap();
     let collector = Collector::start(0).await.unwrap();
     let (mut server, webhooks) = standalone(folder.path(), collector.address()).await.unwrap();
@@ -361,14 +360,14 @@ async fn a_standalone_server_traces_and_sends_the_last_spans_when_it_is_told_to_
     let (status, _) = get_traced(server.api(), 2).await.unwrap();
     assert_eq!(status, 200);
     server.process().terminate(ENDED_WITHIN).await.unwrap();
-    // Nothing can come any more: what is there was flushed before the end.
+    // The server has exited, so these spans were flushed during its shutdown.
     let trace = collector.trace(&trace_id(2));
     trace.one("http", CALLER).unwrap();
     assert!(trace.named("search_shard").next().is_some(), "{}", trace.picture());
     tells_nobody_what_was_asked(&server, &trace).unwrap();
 }
 
-/// What people look for is in the query log alone, which is off.
+/// Query text may appear only in the query log, which is disabled.
 fn tells_nobody_what_was_asked(server: &Standalone, trace: &Trace) -> anyhow::Result<()> {
     let log = server.log()?;
     ensure!(log.contains("searched"), "{log}");
@@ -393,7 +392,8 @@ async fn metric(api: &Api, name: &str) -> anyhow::Result<f64> {
     Ok(line.map_or(Ok(0.0), str::parse)?)
 }
 
-/// Asks until so many spans more are lost than before: several batches were not taken.
+/// Sends searches until the given number of additional spans have been dropped, which takes several
+/// batches.
 async fn lose_spans(server: &Standalone) -> anyhow::Result<()> {
     for _ in 0..2 {
         let before = metric(server.api(), "ax_telemetry_spans_lost_total").await?;
@@ -413,7 +413,7 @@ fn count_lines(server: &mut Standalone, text: &str) -> anyhow::Result<usize> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_collector_that_is_away_or_slow_costs_spans_and_nothing_else() {
+async fn unavailable_or_slow_collector_only_loses_spans() {
     let folder = tempfile::tempdir().unwrap();
     let port = free_port().unwrap();
     let address = format!("http://127.0.0.1:{port}");
@@ -440,7 +440,7 @@ async fn a_collector_that_is_away_or_slow_costs_spans_and_nothing_else() {
         2,
         "once for each outage"
     );
-    // Neither does it hold up the end.
+    // The collector does not block the shutdown either.
     let status = server.process().terminate(ENDED_WITHIN).await.unwrap();
     assert!(status.success(), "{status}");
     server.no_panics().unwrap();

@@ -1,4 +1,5 @@
-//! The workbench against a real server: run, report, compare, the query log, record, replay, shadow.
+//! `ax perf` against a real server: runs, reports, comparisons, the query log, recording, replay
+//! and shadowing.
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::{GitRepo, ax, standalone::Standalone};
@@ -13,7 +14,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// A record of a few queries on a machine that compiles beside it.
+/// The deadline for recording a few queries on a busy machine.
 const RECORDED_WITHIN: Duration = Duration::from_secs(180);
 
 struct Setup {
@@ -33,7 +34,7 @@ impl Setup {
         repo.commit("first").await?;
         let log = folder.path().join("logs/queries.jsonl");
         let log = log.to_str().context("a temporary folder is UTF-8")?;
-        // The heap of sixty files is small: of an allocation per 4 MiB there is often none to show.
+        // The heap is small, so the default of one sample per 4 MiB often gives an empty profile.
         let sampled = ("MALLOC_CONF", "lg_prof_sample:12");
         let variables = [("AX_QUERY_LOG__PATH", log), ("AX_QUERY_LOG__LIVE", "true"), sampled];
         let variables = [&variables[..], more_variables].concat();
@@ -159,13 +160,13 @@ async fn open_loop(setup: &Setup) -> anyhow::Result<()> {
     args.extend(open.iter().flat_map(|setting| ["--set", setting]));
     ended(&setup.perf(&args).await?, 0);
     let result = setup.json("open.json")?;
-    // As many as were meant to start, however fast they were answered.
+    // An open loop sends every scheduled request, regardless of the response times.
     ensure!(result["overall"]["asked"] == 80, "{}", result["overall"]);
     Ok(())
 }
 
 async fn compared(setup: &Setup) -> anyhow::Result<()> {
-    // The same run with the many, even samples of a quiet machine, and with every time a half longer.
+    // Create two synthetic results with many stable samples, of which the second is 50 % slower.
     for (name, base_us) in [("quick.json", 1000), ("slow.json", 1500)] {
         let mut run = setup.json("a.json")?;
         for class in run["classes"].as_array_mut().context("a list")? {
@@ -228,7 +229,7 @@ async fn record(setup: &Setup, base: &str) -> anyhow::Result<()> {
     })
     .await?;
     recording.kill().await?;
-    // What was cut in the middle of a line is not there: the recorder writes whole lines.
+    // The recorder writes only whole lines.
     let text = fs::read_to_string(&out)?;
     ensure!(text.ends_with('\n') && text.contains("\"limit\":7"), "{text}");
     Ok(())
@@ -320,7 +321,7 @@ async fn inspected(setup: &Setup) -> anyhow::Result<()> {
     let ours = |text: &str| text.contains("ax_") && text.contains("start");
     ensure!(held >= Some(128 << 10) && ours(&stacks), "held {held:?}: {stacks:.2000}");
     ensure!(picture.contains("memory in use") && ours(&picture), "{picture:.2000}");
-    // No page of another site may set a profiler on the node.
+    // A cross-site request must not start the profiler.
     let request = reqwest::Client::new().post(format!("{base}/debug/profile"));
     let request = request.header("content-type", "application/json").body("{\"seconds\":1}");
     let answer = request.header("origin", "https://evil.example").send().await?;
@@ -350,7 +351,7 @@ async fn refused(setup: &Setup) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A node that was not told so lets nobody read what people ask of it.
+/// The query log is unavailable unless it is enabled.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn queries_are_not_logged_unless_asked_for() {
     let folder = tempfile::tempdir().unwrap();

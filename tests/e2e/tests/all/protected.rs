@@ -1,5 +1,5 @@
-//! A server with HTTPS and an admin token: everybody searches, and who has the token changes something. And how
-//! a server proves who it is to a collector and to a bucket.
+//! With HTTPS and an admin token, anyone can search, but changes require the token. Also tests how
+//! a server authenticates to a collector and a bucket.
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::{GitRepo, ax, otlp::Collector, standalone::Standalone};
@@ -10,7 +10,7 @@ use tokio::process::Command;
 const TOKEN: &str = "s3cret token";
 const WITHIN: Duration = Duration::from_secs(180);
 
-/// A client that trusts the authority, with a token or without.
+/// A client that trusts the test CA, with an optional token.
 struct Client {
     url: String,
     ca: String,
@@ -23,7 +23,7 @@ impl Client {
         Ok(command.env("AX_TOKEN", token).kill_on_drop(true).output().await?)
     }
 
-    /// The names of the repositories that are there to stay.
+    /// Returns the names of the repositories that are not being removed.
     async fn repositories(&self) -> anyhow::Result<Vec<String>> {
         let listed = self.run("", &["repos", "--json"]).await?;
         ensure!(listed.status.success(), "{listed:?}");
@@ -42,7 +42,7 @@ async fn start(
 ) -> anyhow::Result<(Process, Client)> {
     let port = free_port()?;
     let identity = authority.sign("server", &["127.0.0.1"])?;
-    // With a line end, as most editors leave it.
+    // Most editors add a trailing newline.
     std::fs::write(folder.join("token"), format!("{TOKEN}\n"))?;
     std::fs::write(folder.join("ax.toml"), config)?;
     let server = Spec::new("ax serve", ax::binary().await?)
@@ -60,14 +60,14 @@ async fn start(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_who_has_the_token_changes_something() {
+async fn changes_require_the_admin_token() {
     let (folder, authority) = (tempfile::tempdir().unwrap(), Authority::new().unwrap());
     let (server, client) = start(folder.path(), &authority, "").await.unwrap();
     drill(folder.path(), &client).await.with_context(|| server.log_tail()).unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_declared_key_works_within_its_scope_until_it_is_taken_out() {
+async fn declared_key_works_within_its_scope_until_it_is_removed() {
     let (folder, authority) = (tempfile::tempdir().unwrap(), Authority::new().unwrap());
     let ([ingest, of_ingest], [admin, of_admin]) =
         (generate("ingest").await.unwrap(), generate("admin").await.unwrap());
@@ -99,7 +99,7 @@ async fn a_declared_key_works_within_its_scope_until_it_is_taken_out() {
     }
 }
 
-/// A key and its declaration, as a person copies them.
+/// Generates a key and its declaration.
 async fn generate(scope: &str) -> anyhow::Result<[String; 2]> {
     let printed = Command::new(ax::binary().await?)
         .args(["keys", "generate", scope, "--scope", scope])
@@ -128,7 +128,8 @@ async fn drill(folder: &Path, client: &Client) -> anyhow::Result<()> {
     let found = client.run("", &["search", "needle"]).await?;
     ensure!(found.status.success(), "searches need no token: {found:?}");
 
-    // What a file declares is kept, and what it declares no longer goes; what was added by hand stays.
+    // Repositories are removed when the file no longer declares them. Manually added repositories
+    // are kept.
     let file = folder.join("repositories.toml");
     for (declared, expected) in [
         (&sources[1..], ["by-hand", "first", "second"].as_slice()),
@@ -178,7 +179,7 @@ async fn spans_go_over_mutual_tls() -> anyhow::Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writes_to_s3_show_the_credentials_of_each_source_and_the_kms_key() -> anyhow::Result<()> {
+async fn s3_writes_use_each_credential_source_and_the_kms_key() -> anyhow::Result<()> {
     let (folder, authority) = (tempfile::tempdir()?, Authority::new()?);
     let (aws, plain, secure) = start_aws(&authority).await?;
     let token = folder.path().join("token").display().to_string();
@@ -200,7 +201,8 @@ async fn writes_to_s3_show_the_credentials_of_each_source_and_the_kms_key() -> a
         ("AWS_SECRET_ACCESS_KEY", "secret"),
         ("AWS_SESSION_TOKEN", "given-token"),
     ];
-    // This follows the fixed address of ECS's agent in a URL. The `@` makes a user name of that, and the double the host.
+    // This value is appended to the fixed address of the ECS agent. The `@` turns that address into
+    // a user name, so the request goes to the mock.
     let task = format!("{}/task", plain.replace("http://", "@"));
     let sources: [(&str, &[(&str, &str)]); 5] = [
         ("given", &given),
@@ -224,7 +226,7 @@ async fn writes_to_s3_show_the_credentials_of_each_source_and_the_kms_key() -> a
     Ok(())
 }
 
-/// The double of AWS, with its addresses for HTTP and HTTPS.
+/// Starts a mock of AWS, and returns its HTTP and HTTPS addresses.
 async fn start_aws(authority: &Authority) -> anyhow::Result<(Process, String, String)> {
     let (plain, secure) = (free_port()?, free_port()?);
     let identity = authority.sign("aws", &["127.0.0.1"])?;

@@ -97,7 +97,7 @@ async fn quorum(config: &Path, args: &[&str]) -> Result<Output> {
         .await?)
 }
 
-/// The leader's address, once there are three members and all are well.
+/// Waits for three healthy members, and returns the leader's address.
 async fn leader(config: &Path) -> Result<String> {
     eventually(WITHIN, "a healthy quorum", async || {
         let shown = quorum(config, &["status", "--json"]).await?;

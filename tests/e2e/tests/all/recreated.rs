@@ -1,6 +1,6 @@
-//! The topic is deleted and created again under a running cluster. Nothing is lost from search: the shards stand still
-//! and serve what they had until ingest has emitted everything into the new stream, and are rebuilt from it then, all
-//! by themselves (I1: the index equals the fold of the stream again).
+//! The topic is deleted and recreated under a running cluster. Shards serve their old documents
+//! until ingest has refilled the stream, and are then rebuilt automatically, so that the index
+//! matches the stream again (I1).
 
 use anyhow::{Context as _, ensure};
 use ax_changes::{ChangeLog as _, kafka::KafkaLog};
@@ -18,12 +18,12 @@ use rdkafka::{
 use serde_json::Value;
 use std::time::Duration;
 
-/// Longer than ingest trusts what it knows of the stream, on a busy machine.
+/// Longer than ingest caches the stream's state, with a margin for a busy machine.
 const WITHIN: Duration = Duration::from_secs(180);
 const FILES: u64 = 24;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_topic_made_anew_is_indexed_again_by_itself() {
+async fn recreated_topic_is_reindexed_automatically() {
     // The checks expect both indexers to keep their shards, also under load.
     let settings = Settings::default();
     let mut cluster = Cluster::start("recreated", settings).await.unwrap();
@@ -36,13 +36,13 @@ async fn a_topic_made_anew_is_indexed_again_by_itself() {
     every_shard_stands_still(&cluster).await.unwrap();
     no_indexer_is_ready(&cluster).await.unwrap();
     alerts_and_logs_say_so(&cluster).await.unwrap();
-    // Everybody still finds what there was.
+    // The existing files are still searchable.
     let front = cluster.front().unwrap();
     for name in QUERY_NODES {
         answers_say_so(&cluster.api(name).unwrap()).await.unwrap();
     }
 
-    // What changes meanwhile goes into the new stream together with everything else.
+    // Changes made meanwhile are emitted to the new stream with everything else.
     repo.remove("src/file0.txt").unwrap();
     repo.write("src/late.txt", "pushed after the topic was made anew\n").unwrap();
     repo.commit("meanwhile").await.unwrap();
@@ -64,7 +64,7 @@ async fn a_topic_made_anew_is_indexed_again_by_itself() {
     is_as_ever(&cluster, 2).await.unwrap();
     cluster.wait_until_consistent(&wanted, &QUERY_NODES, WITHIN).await.unwrap();
 
-    // One alone, in words.
+    // Rebuild a single shard, with text output.
     let said = ask(front.base(), &["shards", "rebuild", "1"]).await.unwrap();
     assert!(said.starts_with("shard 1: rebuild 3 was requested\n"), "{said}");
     eventually(WITHIN, "it is rebuilt", async || {
@@ -78,7 +78,7 @@ async fn a_topic_made_anew_is_indexed_again_by_itself() {
     assert_eq!(cluster.logged(" ERROR ").unwrap(), Vec::<String>::new());
 }
 
-/// Registers a repository with a file for every shard, and a deletion behind it.
+/// Registers a repository with a file in every shard, followed by a deletion.
 async fn filled(cluster: &Cluster) -> anyhow::Result<GitRepo> {
     let repo = GitRepo::init(cluster.repos().join("steady"), "steady").await?;
     for n in 0..FILES {
@@ -133,7 +133,7 @@ async fn answers_say_so(node: &Api) -> anyhow::Result<()> {
     .await
 }
 
-/// What an alert sees, and whoever reads the log: also after a while.
+/// Checks that the metrics and the log report the problem, and keep reporting it.
 async fn alerts_and_logs_say_so(cluster: &Cluster) -> anyhow::Result<()> {
     eventually(WITHIN, "it is said again", async || {
         let blocked = cluster.logged("the shard is stalled")?.len();
@@ -159,7 +159,8 @@ async fn no_indexer_is_ready(cluster: &Cluster) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Nothing stands still, nothing is being rebuilt, and each shard was so often.
+/// Checks that no shard is stalled or rebuilding, and that each has been rebuilt the given number
+/// of times.
 async fn is_as_ever(cluster: &Cluster, rebuilt: u64) -> anyhow::Result<()> {
     let front = cluster.front()?;
     eventually(WITHIN, "every shard goes on", async || {
@@ -177,7 +178,7 @@ fn shards(status: &Value) -> anyhow::Result<Vec<Value>> {
     status["shards"].as_array().cloned().context("shards is a list")
 }
 
-/// What the client prints.
+/// Runs a client command, and returns its output.
 async fn ask(base: &str, args: &[&str]) -> anyhow::Result<String> {
     let output = ax::client(base, args).await?;
     ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

@@ -1,5 +1,5 @@
-//! Remotes as a person registers them: `ax serve` clones over ssh and HTTPS, follows pushes by polling
-//! and at once by a signed webhook, and says of one that does not let it in why, without its password.
+//! `ax serve` clones remotes over SSH and HTTPS, and follows pushes by polling and signed webhooks.
+//! It reports denied access without revealing the password.
 
 use anyhow::ensure;
 use ax_e2e::{Api, GitRepo, standalone::Standalone};
@@ -9,7 +9,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use std::{fs, path::Path, time::Duration};
 use tempfile::TempDir;
 
-/// Within which a push must be searchable; polling looks every second.
+/// The deadline for a push to become searchable. The poll interval is one second.
 const FRESH_WITHIN: Duration = Duration::from_secs(180);
 const SECRET: &str = "a secret of webhooks";
 
@@ -52,7 +52,8 @@ impl Setup {
         self.server.api()
     }
 
-    /// The same repository, over each way in: by key, openly, by the file's password, by the URL's.
+    /// Returns the same repository with each kind of access: SSH key, anonymous, password file, and
+    /// password in the URL.
     fn sources(&self) -> anyhow::Result<[(&'static str, String); 4]> {
         let private = self.https.private_url(".git");
         let with_password = private.replacen("://", &format!("://{}@", account()), 1);
@@ -127,7 +128,7 @@ async fn refused(setup: &Setup) -> anyhow::Result<()> {
         })
         .await?;
     }
-    // The rest goes on.
+    // The other remotes are still followed.
     setup.repo.write("src/more.rs", "fn meanwhile() {}\n")?;
     setup.repo.commit("meanwhile").await?;
     let imported = "content:meanwhile -repo:^wrong$ -repo:^away";
@@ -137,7 +138,7 @@ async fn refused(setup: &Setup) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// No password in what is shown and logged.
+/// Checks that no output or log contains a password.
 async fn nothing_told(setup: &Setup) -> anyhow::Result<()> {
     let mut shown = setup.server.log()?;
     for path in ["/api/v1/repos", "/api/v1/status", "/metrics", "/"] {
@@ -145,12 +146,13 @@ async fn nothing_told(setup: &Setup) -> anyhow::Result<()> {
     }
     for args in [&["repos"][..], &["repos", "show", "by-url"], &["status"], &["status", "--json"]] {
         let done = setup.server.client(args).await?;
-        // `ax status` ends with 1 while something fails, which it does here.
+        // `ax status` exits with 1 here, because a repository is failing.
         ensure!(done.status.code() != Some(2), "{args:?}: {done:?}");
         shown += &String::from_utf8_lossy(&done.stdout);
         shown += &String::from_utf8_lossy(&done.stderr);
     }
-    // A registration of the same name that stands for another source is refused, with the old source.
+    // Registering another source under the same name is rejected, and the error shows the old
+    // source.
     let other = setup
         .api()
         .register("/elsewhere", "by-url")
@@ -215,7 +217,8 @@ async fn pushed(setup: &mut Setup) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A submodule is searched where its parent has it, after a push to the parent. Who lacks one is told which, and why.
+/// A submodule is searched at the commit that its parent refers to. A missing submodule is reported
+/// with the reason.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn submodules_are_searched() {
     let folder = tempfile::tempdir().unwrap();
@@ -263,7 +266,7 @@ async fn submodules_are_searched() {
 
 /// Ingest honours git's own configuration, and follows a private repository that was renamed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_git_is_told_counts() {
+async fn git_configuration_is_honoured() {
     let folder = tempfile::tempdir().unwrap();
     let repo = GitRepo::init(folder.path().join("project"), "project").await.unwrap();
     repo.write("a.txt", "needle\n").unwrap();

@@ -1,5 +1,5 @@
-//! The standalone server and its client: what is committed is searchable without a restart, what is
-//! gone is gone, and `kill -9` at any moment costs nothing.
+//! The standalone server and its client. Commits and deletions apply without a restart, and `kill
+//! -9` loses nothing.
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::{Api, Documents, GitRepo, standalone::Standalone};
@@ -13,7 +13,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// Within which a change must be searchable; a debug build needs about one second.
+/// The deadline for a change to become searchable. A debug build needs about one second.
 const FRESH_WITHIN: Duration = Duration::from_secs(180);
 
 /// Files of the import that is killed.
@@ -57,7 +57,7 @@ impl Setup {
         self.server.api()
     }
 
-    /// The index of `project` equals what git says.
+    /// Checks that the index of `project` matches git.
     async fn agrees_with_git(&self) -> anyhow::Result<()> {
         let wanted = self.repo.documents().await?;
         eventually(FRESH_WITHIN, "the index equals git", async || {
@@ -142,7 +142,7 @@ async fn timed(what: &str, api: &Api, query: &str, num_files: u64) -> anyhow::Re
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn killed_during_an_import_it_goes_on_to_the_end() {
+async fn import_completes_after_a_kill() {
     let folder = tempfile::tempdir().unwrap();
     let repo = GitRepo::init(folder.path().join("project"), "project").await.unwrap();
     for i in 0..NUM_FILES {
@@ -152,7 +152,7 @@ async fn killed_during_an_import_it_goes_on_to_the_end() {
     repo.commit("many").await.unwrap();
     let data = folder.path().join("data");
     let mut server = Standalone::spawn(&data, &[repo.path()], &[]).await.unwrap();
-    // While it makes its own parts; while files are read; while they are indexed.
+    // Kill the server during start-up, while it reads files, and while it indexes them.
     server.process().wait_for_log("leading", FRESH_WITHIN).await.unwrap();
     server.kill_and_restart().await.unwrap();
     let mut seen = Vec::new();
@@ -181,7 +181,7 @@ async fn wait_for_files(server: &mut Standalone, least: u64) -> anyhow::Result<u
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_client_says_what_the_api_says() {
+async fn client_output_matches_the_api() {
     // `ax status` must succeed, so no lease may expire under load.
     let setup = Setup::start(&[("AX_CLUSTER__LEASE_TTL_MS", "60000")]).await.unwrap();
     exit_statuses(&setup.server).await.unwrap();
@@ -287,7 +287,7 @@ async fn shaped_by_the_query(server: &Standalone) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What is said of a repository is asked for by queries, and changes without anything indexed anew.
+/// Queries can filter by repository metadata, which changes without reindexing.
 async fn facts(setup: &Setup) -> anyhow::Result<()> {
     let (server, api) = (&setup.server, setup.api());
     ensure!(api.count("content:needle archived:only").await? == 0);
@@ -326,7 +326,7 @@ async fn the_stream(server: &Standalone) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Lines and files beyond the default numbers are told, and there are flags for them.
+/// The client reports truncated lines and files, and has flags to raise the limits.
 async fn what_is_not_printed(setup: &Setup) -> anyhow::Result<()> {
     let numbered: String = (0..250).map(|i| format!("manyword {i}\n")).collect();
     setup.repo.write("many/long.txt", numbered)?;
@@ -391,13 +391,13 @@ async fn repositories(setup: &Setup) -> anyhow::Result<()> {
 async fn added_again(server: &Standalone, folder: &Path) -> anyhow::Result<()> {
     let source = folder.to_str().context("a path in UTF-8")?;
     stdout(&server.client(&["repos", "add", source, "--name", "again", "--wait"]).await?)?;
-    // `--wait` came back: no further waiting.
+    // `--wait` has returned, so the files must already be searchable.
     let found = server.api().count("\"a plain needle\" repo:again").await?;
     ensure!(found == 1, "{found} files after --wait");
     Ok(())
 }
 
-/// What a command printed; an error when it failed.
+/// Returns a command's output, or an error if the command failed.
 fn stdout(done: &Output) -> anyhow::Result<String> {
     ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
     Ok(String::from_utf8(done.stdout.clone())?)

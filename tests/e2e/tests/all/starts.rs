@@ -1,5 +1,5 @@
-//! How roles start and end when what they need is away, and what a query node needs at all: real processes
-//! over a real etcd and a real S3 server.
+//! Start-up and shutdown while dependencies are unavailable, and the minimum requirements of a
+//! query node. The tests use real etcd and S3 servers.
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::{
@@ -12,7 +12,7 @@ use ax_harness::{Etcd, Process, S3, Spec, eventually, free_port, get};
 use ax_store::{Backend, S3Config, Secret, Store, StoreConfig};
 use std::{path::Path, time::Duration};
 
-/// For what takes a moment, on a machine that compiles beside it.
+/// A deadline that is long enough for a debug build on a busy machine.
 const SOON: Duration = Duration::from_secs(180);
 const FILES: u64 = 3;
 
@@ -93,7 +93,7 @@ impl Node {
         self.process.wait_for_http(&url, SOON).await.map(drop)
     }
 
-    /// Files found, and whether the answer says that something may be missing.
+    /// Returns the number of files found, and whether the response is partial.
     async fn found(&self) -> anyhow::Result<(u64, bool)> {
         let answer = self.api.search("content:needle", &[]).await?;
         let summary = &answer["summary"];
@@ -101,14 +101,14 @@ impl Node {
         Ok((num_files, summary["partial"] == true))
     }
 
-    /// Told to end once; it must do so in order.
+    /// Sends one termination signal, and expects a clean exit.
     async fn end(&mut self) -> anyhow::Result<()> {
         let status = self.process.terminate(SOON).await?;
         ensure!(status.success(), "it ended with {status}: {}", self.process.log_tail());
         Ok(())
     }
 
-    /// It ends by itself, and says which key is wrong.
+    /// Checks that the process exits with an error that names the invalid setting.
     async fn refuses_its_shards(&mut self) -> anyhow::Result<()> {
         let status = self.process.wait_exit(SOON).await?;
         let said = self.process.log()?;
@@ -119,7 +119,7 @@ impl Node {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_role_that_waits_says_for_what_and_ends_at_the_first_signal() {
+async fn waiting_role_reports_the_reason_and_exits_on_the_first_signal() {
     let folder = tempfile::tempdir().unwrap();
     let nowhere = format!("http://127.0.0.1:{}", free_port().unwrap());
     let variables = [
@@ -143,7 +143,7 @@ async fn a_role_that_waits_says_for_what_and_ends_at_the_first_signal() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_query_node_starts_and_answers_with_everything_away() {
+async fn query_node_starts_and_serves_with_all_backends_unavailable() {
     let mut fixture = Fixture::start().await.unwrap();
     let mut node = fixture.node("query", &[]).await.unwrap();
     node.ready().await.unwrap();
@@ -182,7 +182,8 @@ async fn a_query_node_with_another_number_of_shards_is_refused() {
     right.ready().await.unwrap();
     right.end().await.unwrap();
     fixture.etcd.kill9().unwrap();
-    // The disk of one remembers, another has it from the store, and a third hears it there once that is back.
+    // The first node reads the shard count from its disk, the second from the store, and the third
+    // from the store after an outage.
     fixture.node("right", &OTHER).await.unwrap().refuses_its_shards().await.unwrap();
     fixture.node("empty", &OTHER).await.unwrap().refuses_its_shards().await.unwrap();
     fixture.s3.kill9().unwrap();
@@ -195,7 +196,7 @@ async fn a_query_node_with_another_number_of_shards_is_refused() {
 /// After etcd loses its data, the first role to start does not form a new cluster from its own
 /// configuration.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_emptied_etcd_makes_no_other_cluster() {
+async fn emptied_etcd_does_not_allow_a_different_shard_count() {
     let mut fixture = Fixture::start().await.unwrap();
     fixture.server.process().kill9().unwrap();
     fixture.etcd.replace_data(None).unwrap();
@@ -208,7 +209,7 @@ async fn an_emptied_etcd_makes_no_other_cluster() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_query_node_needs_to_read_the_store_and_no_more() {
+async fn query_node_needs_only_read_access_to_the_store() {
     let fixture = Fixture::start().await.unwrap();
     let reader = fixture.s3.read_only().await.unwrap();
     let s3 = S3Config {
@@ -251,7 +252,7 @@ async fn a_query_node_answers_while_it_waits_for_the_store() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_query_node_that_is_told_to_end_drains_first() {
+async fn query_node_drains_before_it_exits() {
     let fixture = Fixture::start().await.unwrap();
     // The drain outlasts the test, so that the checks below cannot miss it.
     let drain = [("AX_QUERY__DRAIN_MS", "3600000")];

@@ -1,6 +1,7 @@
-//! Two ingest processes on one Kafka, the case that `services/ingest/src/sync/mod.rs` describes. The first one is
-//! stopped between its look at the claim and the broker. The second one takes over and completes another state. Then
-//! the records of the first one land after that, and it is killed. The repository ends up right all the same.
+//! Two ingest processes share one Kafka, as described in `services/ingest/src/sync/mod.rs`. The
+//! first is paused between checking its claim and appending. The second takes over and emits a
+//! newer state. The first then appends its stale records and is killed. The index must still
+//! converge.
 
 #[allow(dead_code)] // the tests of ingest use more of it
 #[path = "../../../../services/ingest/tests/all/support/hooked.rs"]
@@ -40,7 +41,8 @@ const WITHIN: Duration = Duration::from_secs(120);
 const TTL: Duration = Duration::from_secs(2);
 const GENERATION: Generation = Generation(1);
 
-/// Stops an ingest process right before it appends. Once it goes on, it never hears that its records landed.
+/// Pauses an ingest process just before an append. After it resumes, it never receives the
+/// acknowledgement.
 #[derive(Default)]
 struct Stopping {
     stops: AtomicBool,
@@ -104,7 +106,8 @@ async fn index(cluster: Cluster, store: &Store, log: Arc<KafkaLog>, folder: &Pat
     Ok(())
 }
 
-/// Passes once stream and index both hold what the repository shows, the index all that is in the stream.
+/// Checks that the stream and the index both match the repository, and that the index has caught
+/// up.
 async fn is_right(repo: &GitRepo, log: &KafkaLog, store: &Store, folder: &Path) -> Result<()> {
     let wanted = repo.documents().await?;
     eventually(WITHIN, "the repository is right", async || {
@@ -118,7 +121,7 @@ async fn is_right(repo: &GitRepo, log: &KafkaLog, store: &Store, folder: &Path) 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_former_process_appends_last_does_not_stay() -> Result<()> {
+async fn late_records_of_a_former_owner_are_corrected() -> Result<()> {
     let (etcd, kafka) = tokio::try_join!(Etcd::start(), Kafka::shared())?;
     let way_of_first = Proxy::start(etcd.endpoint().trim_start_matches("http://")).await?;
     let log = Arc::new(KafkaLog::connect(KafkaConfig::new(kafka.bootstrap(), "changes", 1)).await?);

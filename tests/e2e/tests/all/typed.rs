@@ -1,4 +1,5 @@
-//! What people type who come from other tools, and what it finds here: the files, or an offer that finds them.
+//! Queries in the syntax of other tools must find the intended files, or get a suggestion that
+//! finds them.
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::{GitRepo, standalone::Standalone};
@@ -37,10 +38,10 @@ const FILES: &[(&str, &str)] = &[
     (".gitattributes", "*.inc linguist-language=Ruby\n*.ru encoding=windows-1251\n"),
 ];
 
-/// The tool, what is typed, and the paths that are found. After `→`, what an offer beside the answer finds; after `!`, a
-/// part of what is said beside it. An error is no answer: its links are its offers.
+/// The tool, the query, and the expected paths. Paths after `→` are the results of a suggestion,
+/// and text after `!` is part of the advice. For an error, its links are the suggestions.
 const TYPED: &[(&str, &str, &str)] = &[
-    // Windows, and other ways to save a text
+    // Line endings and encodings
     ("grep", "content:/two;$/", "win/crlf.c"),
     ("grep", "/^alpha one;$/", "win/crlf.c"),
     ("grep", r"/one;\nbeta/", "win/crlf.c"),
@@ -104,7 +105,7 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("GitHub", "useThing NOT language:tsx", "ui/old.ts"),
     ("GitHub", "generated_word lang:ruby", "gen/code.inc"),
     ("GitHub", "foobar lang:shlel", "error → run.sh"),
-    // expressions
+    // regexes
     ("Zoekt", "foo|zzz", " → run.sh"),
     ("Zoekt", "foo.*bar", " → run.sh"),
     ("Zoekt", "^foobar$", " → run.sh"),
@@ -183,7 +184,7 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("browser", "/api/v1/orders", "conf/routes.txt"),
     ("browser", "GET /api/v1/orders", "conf/routes.txt"),
     ("chat", "\u{201c}plain quotes\u{201d}", "docs/cafe\u{301}.md"),
-    // places
+    // locations
     ("compiler", "src/main.rs:2:5", "src/main.rs"),
     ("compiler", "src/main.rs:2:5 repo:shop", "src/main.rs"),
     ("compiler", "./app/(shop)/cart.tsx:1:3", "app/(shop)/cart.tsx"),
@@ -223,7 +224,7 @@ const TYPED: &[(&str, &str, &str)] = &[
     ),
     ("browser", "http://code:8080/source/xref/shop/src/main.rs#2", "src/main.rs"),
     ("browser", "file:///home/me/shop/src/main.rs", "src/main.rs"),
-    // nothing, but for a condition
+    // one condition excludes all results
     ("Sourcegraph", "FOOBAR", " → run.sh"),
     ("Sourcegraph", "foobar lang:rust", " → run.sh"),
     ("Sourcegraph", "foobar yyyy zzzz", " ! Nothing matches yyyy."),
@@ -231,7 +232,7 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("Sourcegraph", "zzzz)", " ! Similar queries have no matches"),
 ];
 
-/// What is typed after `ax symbols`, and the definition that an offer finds.
+/// An argument of `ax symbols`, and the definition that its suggestion finds.
 const NAMES: [(&str, &str); 4] =
     [("NOTES", "notes"), ("not*", "notes"), ("Pad.notes", "notes"), ("pad::notes", "notes")];
 
@@ -274,7 +275,7 @@ async fn start(folder: &Path) -> anyhow::Result<Standalone> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_typed_elsewhere_finds_its_files_or_an_offer() {
+async fn queries_from_other_tools_find_their_files_or_get_a_suggestion() {
     let folder = tempfile::tempdir().unwrap();
     let server = start(folder.path()).await.unwrap();
     let mut wrong = Vec::new();
@@ -331,7 +332,7 @@ async fn links_of_error(server: &Standalone, typed: &str) -> anyhow::Result<Vec<
     links.map(|link| Ok(percent_decode_str(link).decode_utf8()?.into_owned())).collect()
 }
 
-/// A file tells from which encoding it was read, as detected or as `.gitattributes` says.
+/// A file reports its encoding, whether detected or set in `.gitattributes`.
 async fn encodings(server: &Standalone) -> anyhow::Result<()> {
     for (path, encoding) in [("docs/gbk.txt", "GBK"), ("docs/note.ru", "windows-1251")] {
         let file = [("repo", "shop"), ("path", path)];
@@ -341,7 +342,7 @@ async fn encodings(server: &Standalone) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A search for definitions that finds none says what does.
+/// A symbol search without results suggests a query that has some.
 async fn names(server: &Standalone) -> anyhow::Result<()> {
     for (typed, name) in NAMES {
         let empty = server.client(&["symbols", typed]).await?;
@@ -362,7 +363,7 @@ async fn names(server: &Standalone) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A branch that is there and not indexed is told, whether something is found or not.
+/// An unindexed branch is reported, whether or not there are results.
 async fn branches_left_out(server: &Standalone) -> anyhow::Result<()> {
     let many = server.api().repo("many").await?;
     let left_out = many["branches_left_out"].as_array().cloned().unwrap_or_default();
@@ -399,7 +400,7 @@ async fn a_place_on_the_command_line(server: &Standalone) -> anyhow::Result<()> 
     Ok(())
 }
 
-/// What is refused comes with commands to copy.
+/// An error includes corrected commands to copy.
 async fn an_error_on_the_command_line(server: &Standalone) -> anyhow::Result<()> {
     let refused = server.client(&["search", "cart", "extension:tsx"]).await?;
     let told = String::from_utf8(refused.stderr)?;

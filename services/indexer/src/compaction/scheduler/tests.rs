@@ -7,7 +7,8 @@ use ax_store::{LocalSegmentSources, Store, StoreConfig};
 use tempfile::TempDir;
 use tokio::time::timeout;
 
-/// A scheduler over an empty store: whatever it starts fails. Its permits are those of the configuration.
+/// Returns a scheduler over an empty store, so every job fails. The configuration supplies its
+/// permits.
 async fn scheduler() -> (Scheduler, IndexerConfig, TempDir) {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(&StoreConfig::directory(folder.path().join("store"))).unwrap();
@@ -26,7 +27,7 @@ fn unparsed(id: &str) -> SegmentEntry {
 
 /// A shard keeps its place in the parse queue while it does other work.
 #[tokio::test]
-async fn a_busy_shard_keeps_its_place_among_those_who_wait_to_parse() {
+async fn busy_shard_keeps_its_place_in_the_parse_queue() {
     let (mut scheduler, config, _folder) = scheduler().await;
     let manifest = manifest(vec![unparsed("a")]);
     let held = Arc::clone(&config.parsing).acquire_owned().await.unwrap();
@@ -44,7 +45,7 @@ async fn a_busy_shard_keeps_its_place_among_those_who_wait_to_parse() {
 }
 
 #[tokio::test]
-async fn who_has_nothing_to_parse_any_more_leaves_the_queue() {
+async fn shard_with_nothing_to_parse_leaves_the_queue() {
     let (mut scheduler, config, _folder) = scheduler().await;
     let held = Arc::clone(&config.parsing).acquire_owned().await.unwrap();
     scheduler.start_due(&manifest(vec![unparsed("a")]));
@@ -157,7 +158,7 @@ async fn too_many_provisional_segments_are_merged_without_parsing() {
 
 /// Segments remain eligible for merging after an attempt to expunge them has failed.
 #[tokio::test]
-async fn what_could_not_be_expunged_is_merged() {
+async fn segment_is_merged_after_a_failed_expunge() {
     let (mut scheduler, _config, _folder) = scheduler().await;
     scheduler.policy =
         MergePolicy { fan_in: 3, floor_bytes: 10, max_bytes: 100, ..scheduler.policy };

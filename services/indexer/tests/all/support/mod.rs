@@ -30,9 +30,9 @@ pub struct Fixture {
     pub cluster: Cluster,
     pub log: Arc<dyn ChangeLog>,
     pub store: Store,
-    /// The same objects without faults, for looking.
+    /// The same store without fault injection, for assertions.
     pub sound: Store,
-    /// Most records in one batch.
+    /// Maximum number of records in a batch.
     pub max_batch_records: usize,
     /// When segments are merged and expunged.
     pub merge: MergePolicy,
@@ -40,11 +40,11 @@ pub struct Fixture {
     pub symbols: bool,
     /// Parsing that takes longer is left for later.
     pub symbols_within: Duration,
-    /// Permits to parse what was left.
+    /// Permits for deferred parsing.
     pub parsing: Arc<Semaphore>,
     /// How long a generation that is not served waits for more records.
     pub head_start: Duration,
-    /// Steps at the store that take longer are reported.
+    /// Store operations that take longer than this are reported.
     pub slow_after: Duration,
     /// Shards that have changes to apply, and apply none for longer, are reported.
     pub stalled_after: Duration,
@@ -53,7 +53,7 @@ pub struct Fixture {
     /// Whether the shards of the indexers started make progress.
     pub health: Health,
     pub folder: tempfile::TempDir,
-    /// Folders that live as long.
+    /// Temporary directories that must live as long as the fixture.
     pub keep: Vec<tempfile::TempDir>,
 }
 
@@ -64,7 +64,7 @@ pub struct Running {
 }
 
 impl Running {
-    /// Tells it to stop, and waits until it has.
+    /// Stops the indexer, and waits until it has exited.
     pub async fn stop(self) -> Result<()> {
         self.stop.cancel();
         Ok(self.ended.await?)
@@ -72,7 +72,7 @@ impl Running {
 }
 
 impl Fixture {
-    /// On an embedded stream in a file, and a directory.
+    /// Creates a fixture with an embedded stream and a store in a directory.
     pub async fn new() -> Result<Self> {
         let folder = tempfile::tempdir()?;
         let store = Store::open(&StoreConfig::directory(folder.path().join("store")))?;
@@ -80,7 +80,7 @@ impl Fixture {
         Self::of(folder, log, store.clone(), store).await
     }
 
-    /// On these parts.
+    /// Creates a fixture with the given backends.
     pub async fn of(
         folder: tempfile::TempDir,
         log: Arc<dyn ChangeLog>,
@@ -113,7 +113,7 @@ impl Fixture {
         self.sound.shard(Generation(1), SHARD)
     }
 
-    /// Starts an indexer process. It ends when told to, or with the test.
+    /// Starts an indexer, which runs until it is stopped or the test ends.
     pub fn start(&self, id: &str) -> Running {
         let deps = IndexerDeps {
             cluster: self.cluster.clone(),
@@ -144,7 +144,8 @@ impl Fixture {
         Running { stop, ended }
     }
 
-    /// The owner ends, if it did not die; what the store lost or held back comes to rest; another one follows.
+    /// Stops the owner if it is still running, lets pending store faults settle, and starts a
+    /// successor.
     pub async fn succeed(&self, old: Running, faults: &FaultStore, epoch: u64) -> Result<Running> {
         old.stop().await?;
         faults.heal();
@@ -196,7 +197,7 @@ impl Fixture {
         self.paths_of(&link).await
     }
 
-    /// The newest link, once its manifest is as `wanted`.
+    /// Waits until the newest manifest satisfies `wanted`, and returns it.
     pub async fn until_head(
         &self,
         what: &str,
@@ -225,7 +226,7 @@ impl Fixture {
         Ok(docs)
     }
 
-    /// Names that are defined in what a manifest serves.
+    /// Returns the symbols that a manifest's segments define.
     pub async fn names_of(&self, link: &Link) -> Result<BTreeSet<String>> {
         let mut names = BTreeSet::new();
         self.snapshot_of(link).await?.each_definition(|found| {
@@ -234,7 +235,7 @@ impl Fixture {
         Ok(names)
     }
 
-    /// What a manifest serves.
+    /// Opens a snapshot of a manifest's segments.
     pub async fn snapshot_of(&self, link: &Link) -> Result<Snapshot> {
         let mut segments = Vec::new();
         for entry in &link.manifest.segments {
@@ -302,7 +303,7 @@ pub async fn open_log(
     Ok(Arc::new(EmbeddedLog::open(LogConfig { tombstone_retention, ..config }).await?))
 }
 
-/// A fixture whose store fails when told to.
+/// Returns a fixture whose store supports fault injection.
 pub async fn faulty_world() -> Result<(Fixture, FaultStore)> {
     let inner = Arc::new(InMemory::new());
     let faults = FaultStore::new(inner.clone());

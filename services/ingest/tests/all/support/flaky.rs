@@ -11,16 +11,16 @@ use std::sync::{
 };
 use tokio::sync::Semaphore;
 
-/// Faults of checkpoints.
+/// Injected failures of checkpoint reads and writes.
 pub struct Faults {
-    /// After this many writes of a checkpoint, the others fail.
+    /// The number of checkpoint writes that succeed before the rest fail.
     pub saves_left: AtomicI64,
     /// While set, each read of a checkpoint panics.
     pub panics: AtomicBool,
 }
 
 impl Faults {
-    /// `records` with these faults.
+    /// Wraps `records` with these faults.
     pub fn of(records: &MemoryRecords, saves_left: i64, panics: bool) -> Arc<HookedRecords<Self>> {
         let hook = Self { saves_left: AtomicI64::new(saves_left), panics: AtomicBool::new(panics) };
         Arc::new(HookedRecords { inner: records.clone(), hook })
@@ -45,11 +45,11 @@ impl Hook<IngestError> for Faults {
     }
 }
 
-/// Appends wait at a gate, as those of a process that is stopped while it sends.
+/// Blocks appends, to simulate a process that is paused while it sends.
 pub struct Gate {
     /// A permit lets an append pass.
     pub permits: Semaphore,
-    /// Appends that came to the gate.
+    /// The number of appends that have reached the gate.
     pub num_arrived: AtomicI64,
 }
 

@@ -100,7 +100,7 @@ impl Fold {
         }
     }
 
-    /// The text of the only version at `path`, or why there is none.
+    /// Returns the text or skip reason of the only version at `path`.
     pub fn only(&self, repo: &RepoName, path: &str) -> (FileVersion, Result<Bytes, SkipReason>) {
         let versions = self.versions(repo).remove(path).unwrap_or_else(|| panic!("no {path}"));
         let [version] = &versions[..] else { panic!("{path} has {} versions", versions.len()) };

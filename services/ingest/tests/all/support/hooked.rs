@@ -1,5 +1,5 @@
-//! The change stream and the records with a hook around each call. Test doubles are hooks, so that calls are passed on
-//! in one place.
+//! Wraps each call to the change stream and the records in a hook, so that test doubles share the
+//! forwarding code.
 
 use ax_changes::{Appended, Bounds, ChangeLog, LogError, LogReader, NewRecord};
 use ax_ingest::{
@@ -19,7 +19,7 @@ pub enum Call {
     Append,
     LoadCheckpoint,
     SaveCheckpoint,
-    /// Writes something else than changes and checkpoints.
+    /// Writes anything other than changes and checkpoints.
     Write,
     Claim,
     /// Reads or shows progress.
@@ -29,7 +29,7 @@ pub enum Call {
 /// Something that happens before, after or instead of a call. `E` is the error of the calls.
 #[async_trait::async_trait]
 pub trait Hook<E>: Send + Sync + 'static {
-    /// Makes the call by awaiting `made`, or does not.
+    /// Awaits `made` to perform the call, or drops it to skip the call.
     async fn around<T: Send>(&self, call: Call, made: BoxFuture<'_, Result<T, E>>) -> Result<T, E>;
 }
 

@@ -43,8 +43,8 @@ impl MemoryLog {
         state.starts = state.ends.clone();
     }
 
-    /// Makes all appends from the `nth` one on fail, counted from now. With `keep_half`, half of the first one still
-    /// lands, as when the answer to an append is lost.
+    /// Makes the `nth` append from now and all later ones fail. With `keep_half`, half of the first
+    /// failed append is stored, as if its acknowledgement were lost.
     pub fn fail_from(&self, nth: Option<u64>, keep_half: bool) {
         let mut state = self.state.lock();
         state.fail_at = nth.map(|nth| state.appends + nth);

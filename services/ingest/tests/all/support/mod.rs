@@ -79,7 +79,7 @@ impl Fixture {
         Fold::of(&self.log.records(), &self.blobs)
     }
 
-    /// Syncs, and compares the fold of the stream with what git says of every branch.
+    /// Syncs, and compares the replayed stream with git for every branch.
     pub async fn check(&self, repo: &Repo) -> SyncReport {
         let report = self.sync().await;
         self.compare(repo);

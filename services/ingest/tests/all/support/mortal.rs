@@ -1,4 +1,4 @@
-//! A process that is killed at a given step: the step lands or does not, and nothing comes after it.
+//! Simulates a kill at a given step. That step may take effect, but no later step does.
 
 use super::{
     Fixture, eventually,
@@ -11,7 +11,7 @@ use std::sync::{
     atomic::{AtomicBool, AtomicI64, Ordering},
 };
 
-/// Steps until killed at step `n`. False when it came to its end before.
+/// Runs until the kill at step `n`. Returns false if the work finished first.
 pub async fn killed(fixture: &Fixture, n: i64, last_lands: bool) -> bool {
     let life = Life::of(n, last_lands);
     let (deps, config) = (life.deps(fixture), fixture.config.clone());
@@ -35,7 +35,7 @@ struct Steps {
 }
 
 impl Life {
-    /// A life that ends with step `n`, counted from zero; its last step lands or does not.
+    /// Schedules a kill at step `n`, counted from zero, before or after the step takes effect.
     fn of(n: i64, last_lands: bool) -> Self {
         let (left, over) = (AtomicI64::new(n), AtomicBool::new(false));
         Self(Arc::new(Steps { left, last_lands, over }))
@@ -46,7 +46,7 @@ impl Life {
         self.0.over.load(Ordering::SeqCst)
     }
 
-    /// The parts of a fixture, as they are to a process with this life.
+    /// Wraps the fixture's dependencies so that they count steps and apply the kill.
     fn deps(&self, fixture: &Fixture) -> Deps {
         let log = Arc::new(HookedLog { inner: fixture.deps.log.clone(), hook: self.clone() });
         let records =

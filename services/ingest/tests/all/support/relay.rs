@@ -1,4 +1,4 @@
-//! Servers that stop sending: in the middle of an answer, or from the start.
+//! Servers that stall, either immediately or in the middle of a response.
 
 use tokio::{
     io::{AsyncReadExt, copy, split},
@@ -6,8 +6,8 @@ use tokio::{
     task::JoinSet,
 };
 
-/// A loopback port that passes connections on to `target`, and `num_bytes` of each answer back. After
-/// these the connection stays open, and nothing more comes. It ends with the runtime.
+/// Starts a loopback proxy to `target` that forwards `num_bytes` of each response, and then stalls
+/// without closing the connection. It stops with the runtime.
 pub async fn stalling(target: u16, num_bytes: u64) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -43,7 +43,7 @@ async fn relay(client: TcpStream, server: TcpStream, num_bytes: u64) {
         let _ = copy(&mut answer, &mut client_out).await;
         std::future::pending::<()>().await
     };
-    // The client's end, in order or not, ends both.
+    // When the client disconnects, cleanly or not, close both connections.
     tokio::select! {
         _ = requests => {}
         () = answers => {}

@@ -123,7 +123,7 @@ impl Repo {
     }
 }
 
-/// Three states of one branch: some files, changed and added ones, and partly back again.
+/// Creates three commits: initial files, changes and additions, and a partial revert.
 pub fn three_states() -> (Repo, [String; 3]) {
     let repo = Repo::new();
     for n in 0..30 {

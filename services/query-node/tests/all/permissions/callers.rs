@@ -22,7 +22,7 @@ async fn new_key(node: &QueryNode, who: Who<'_>, wanted: Value) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_route_refuses_strangers_and_who_has_less_than_its_scope() {
+async fn each_route_rejects_anonymous_callers_and_insufficient_scopes() {
     let (node, _site) = node(|_| {}).await;
     let description = get_as(&node, Who::Nobody, "/api/v1/openapi.json").await.json();
     let mut routes = vec![
@@ -99,7 +99,7 @@ async fn get_as(node: &QueryNode, who: Who<'_>, line: &str) -> Got {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_key_never_reaches_further_than_its_owner_does_now() {
+async fn key_is_limited_to_its_owners_current_permissions() {
     let (node, site) = node(|_| {}).await;
     let all = new_key(&node, ANN, json!({"name": "ci"})).await;
     let some = new_key(&node, ANN, json!({"name": "ci", "repositories": ["*/b", "hidden"]})).await;
@@ -138,7 +138,7 @@ async fn a_key_never_reaches_further_than_its_owner_does_now() {
     let active = site.cluster.get::<ApiKey>(&all[4..12]).await.unwrap().unwrap().value;
     assert_eq!(get_as(&node, ADMIN, "DELETE /api/v1/people/ann").await.status, 200);
     assert!(keys(ADMIN).await.iter().all(|it| it["state"] == "revoked" && it["made_by"] == "ann"));
-    // As if the node had died before it revoked this one, and its owner signs in again.
+    // Simulate a crash before the key was revoked. Its owner then signs in again.
     site.put(&ApiKey { number: u64::MAX, ..active }).await;
     let later = new_key(&node, ANN, json!({"name": "later"})).await;
     assert_eq!(
@@ -193,7 +193,7 @@ async fn a_reader_waits_only_for_tokens_of_their_own() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cursor_counts_for_its_set_alone() {
+async fn cursor_is_valid_only_for_the_same_readable_repositories() {
     let (node, _site) = node(|_| {}).await;
     let page = async |who, cursor: &str| {
         let arguments = json!({"query": "needle", "limit": 1, "cursor": cursor});
@@ -213,7 +213,7 @@ async fn a_cursor_counts_for_its_set_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_public_counts_while_its_host_has_been_listed_lately() {
+async fn public_access_requires_a_recent_listing_of_the_host() {
     let (node, site) = node(|it| {
         drop(
             it.access
@@ -252,7 +252,7 @@ async fn what_is_public_counts_while_its_host_has_been_listed_lately() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_person_has_a_rate_of_their_own() {
+async fn each_user_has_a_separate_rate_limit() {
     let (node, _site) = node(|it| it.access.access.requests_per_minute = 2).await;
     let first = get_as(&node, ANN, "/api/v1/me").await;
     assert_eq!(first.headers["ratelimit-policy"], "\"default\";q=2;w=60");
@@ -264,7 +264,7 @@ async fn each_person_has_a_rate_of_their_own() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn other_sites_get_nothing_from_a_browser() {
+async fn cross_site_browser_requests_are_rejected() {
     let (node, _site) = node(|_| {}).await;
     let page = get_as(&node, ANN, "/account").await;
     let token = &page.text.split("name=\"token\" value=\"").nth(1).unwrap()[..64];
@@ -305,7 +305,7 @@ async fn other_sites_get_nothing_from_a_browser() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_audit_log_has_who_changed_what_from_where() {
+async fn audit_log_records_the_user_the_change_and_the_address() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let (node, _site) =
         node(|it| it.access.access.audit_log = file.path().display().to_string()).await;
@@ -344,7 +344,7 @@ async fn the_audit_log_has_who_changed_what_from_where() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_stream_of_queries_ends_with_its_credential() {
+async fn query_log_stream_ends_with_its_credential() {
     let (node, _site) = node(|it| it.query_log.live = true).await;
     let key = new_key(&node, ADMIN, json!({"name": "a", "scope": "admin"})).await;
     let revoke = async {
@@ -373,7 +373,7 @@ async fn the_stream_of_queries_ends_with_its_credential() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_revocation_that_coordination_forgets_is_written_back() {
+async fn revocation_lost_by_coordination_is_restored() {
     let (node, site) = node(|_| {}).await;
     let key = new_key(&node, ANN, json!({"name": "a"})).await;
     let stored = async || site.cluster.get::<ApiKey>(&key[4..12]).await.unwrap().unwrap().value;
@@ -385,7 +385,7 @@ async fn a_revocation_that_coordination_forgets_is_written_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_is_audited_to_its_end_although_its_client_has_gone() {
+async fn change_is_fully_audited_after_its_client_disconnects() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let (node, _site) =
         node(|it| it.access.access.audit_log = file.path().display().to_string()).await;

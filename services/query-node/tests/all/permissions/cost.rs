@@ -11,12 +11,13 @@ const MOST: Who<'static> = Who::Person("ann", "most");
 /// A user who may read 1 % of the repositories.
 const FEW: Who<'static> = Who::Person("bob", "few");
 
-/// The number of a word, as frequent as Zipf's law says.
+/// Samples a word's number from a Zipf distribution.
 fn word(dice: &mut ChaCha8Rng) -> u32 {
     5000f64.powf(dice.random()) as u32
 }
 
-/// A node over the repositories of these numbers. Each hundredth belongs to the group `few`, the others to `most`.
+/// Starts a node with the numbered repositories. Every hundredth belongs to the group `few`, and
+/// the rest to `most`.
 async fn node_of(numbers: impl Iterator<Item = usize>) -> (QueryNode, Site) {
     let name = |at| format!("git.example/{}/r{at}", if at % 100 == 0 { "few" } else { "most" });
     let (names, site) = (Vec::from_iter(numbers.map(|at| (at, name(at)))), Site::new().await);

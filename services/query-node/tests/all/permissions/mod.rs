@@ -1,4 +1,4 @@
-//! Who gets in, and that nobody learns anything of what they may not read. People are named by a proxy's headers.
+//! Authentication, and isolation of unreadable repositories. A proxy's headers identify the users.
 #![allow(clippy::print_stdout, reason = "helper functions print measurements")]
 
 mod admin;
@@ -56,7 +56,7 @@ impl Site {
         Self { corpus, cluster: Cluster::new(embedded.clone()), embedded }
     }
 
-    /// One with a file in each shard for each of these repositories.
+    /// Creates a site in which each repository has a file in every shard.
     async fn of(repos: &[&str]) -> Self {
         let site = Self::new().await;
         for shard in 0..support::SHARDS {
@@ -145,7 +145,7 @@ async fn ask(node: &QueryNode, who: Who<'_>, line: &str, body: &Value) -> Got {
     send(node, request(who, line).body(Body::from(body.to_string())).unwrap()).await
 }
 
-/// The repositories that a search finds, or the code of its refusal.
+/// Returns the repositories that a search finds, or the error code.
 async fn found(node: &QueryNode, who: Who<'_>) -> String {
     let answer = ask(node, who, "/api/v1/search?q=needle+select:repo", &Value::Null).await.json();
     assert_ne!(answer["summary"]["partial"], true, "{answer}");
@@ -155,7 +155,7 @@ async fn found(node: &QueryNode, who: Who<'_>) -> String {
     names.join(" ")
 }
 
-/// The value of a variable that makes a measurement of a test.
+/// Reads a number from an environment variable.
 fn size(variable: &str, default: usize) -> usize {
     std::env::var_os(variable).map_or(default, |it| it.to_string_lossy().parse().unwrap())
 }

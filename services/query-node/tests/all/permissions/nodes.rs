@@ -23,7 +23,7 @@ fn member(site: &Site, id: &str) -> QueryConfig {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_large_set_reaches_other_nodes_and_nobody_else_may_name_one() {
+async fn large_permission_set_reaches_other_nodes_and_cannot_be_forged() {
     let site = Site::of(&["hidden", "web/a"]).await;
     for number in 0..200 {
         site.register_imported(&format!("web/{number}")).await;
@@ -69,7 +69,8 @@ async fn a_large_set_reaches_other_nodes_and_nobody_else_may_name_one() {
     assert_eq!(files.iter().map(|it| &*it.repo).collect::<Vec<_>>(), ["web/a"; 4]);
 }
 
-/// A leaf that searches everything: as one of an older release does, or with a bug, which also confirms the set.
+/// A leaf that ignores permissions. It simulates an older release, or a bug if it also confirms the
+/// permission set.
 struct Careless {
     leaf: Leaf,
     confirms: bool,
@@ -121,9 +122,9 @@ impl Leaves for Careless {
     }
 }
 
-/// On one thread, so that the recorder of metrics is this test's alone.
+/// The test runs on one thread, because the metrics recorder is thread-local.
 #[tokio::test]
-async fn the_root_drops_what_a_leaf_should_not_have_found_and_raises_the_alarm() {
+async fn root_drops_and_reports_forbidden_results_from_a_leaf() {
     let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
     let _recording = metrics::set_default_local_recorder(&recorder);
     for confirms in [false, true] {
@@ -162,7 +163,7 @@ async fn the_root_drops_what_a_leaf_should_not_have_found_and_raises_the_alarm()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_coordination_a_node_closes_to_all_but_the_admin_token() {
+async fn without_coordination_only_the_admin_token_is_accepted() {
     let site = Site::of(&["web/a"]).await;
     let mut config = member(&site, "a");
     config.access.access.max_age_seconds = 2;

@@ -1,5 +1,6 @@
-//! Every answer is byte for byte that of a cluster without the forbidden repositories, apart from times.
-//! `AX_CASES=1000000` makes a measurement of it, and `AX_SEED` draws other cases.
+//! Apart from times, every response must equal that of a cluster without the forbidden
+//! repositories, byte for byte. `AX_CASES` sets the number of cases, and `AX_SEED` selects
+//! different cases.
 
 use super::{
     ADMIN, Site, Who, ask, ready, size,
@@ -20,19 +21,19 @@ use std::{
 };
 
 const PEOPLE: usize = 3;
-/// Most cases of one person.
+/// Maximum number of cases for one user.
 const CASES: usize = 2000;
-/// Advice and suggestions have budgets of time, so that an answer which took longer may lack some.
+/// Advice and suggestions have time budgets, so a slower response may omit some.
 const LEAST_BUDGET: Duration = Duration::from_millis(90);
 /// How long a pair of requests is repeated while the responses differ and were too slow for those budgets.
 const RETRY_FOR: Duration = Duration::from_secs(120);
 
-/// Times. A version token is one, too; it is encrypted anew for each answer.
+/// Matches times, and version tokens, which are encrypted differently in each response.
 static TIMES: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#""elapsed_us":[0-9]+|"seen_at_ms":[0-9]+|"version":"s[.][0-9A-Za-z_-]+|[0-9.,]+ (ms|s)</"#).unwrap()
 });
 
-/// A cluster. With a second node, each has half of the shards and the first is asked.
+/// A cluster. With two nodes, each has half of the shards, and requests go to the first.
 struct Side {
     node: QueryNode,
     other: Option<QueryNode>,

@@ -1,5 +1,5 @@
-//! Random repositories, grants and questions. All repositories draw on the same few words, so that hidden ones would
-//! change counts, statistics and suggestions if they could.
+//! Random repositories, grants and requests. All repositories share a small vocabulary, so that a
+//! leak would change counts, statistics and suggestions.
 
 use super::Site;
 use crate::support::*;
@@ -38,7 +38,7 @@ pub struct Repo {
     is_public: bool,
     /// Its id at [`HOST`].
     pub number: usize,
-    /// A word that no other has.
+    /// A word that occurs in no other repository.
     secret: String,
     /// Shard, segment, path and text. The second segment replaces files of the first.
     files: Vec<(u32, u32, String, Option<String>)>,
@@ -49,14 +49,14 @@ pub struct World {
     pub grants: Vec<Grant>,
 }
 
-/// Somebody who asks.
+/// A user who sends requests.
 #[derive(Debug)]
 pub struct Reader {
     pub name: String,
     pub groups: Vec<&'static str>,
-    /// The ids that their linked account reads.
+    /// The IDs of the repositories that the user's linked account may read.
     pub at_host: Option<Vec<usize>>,
-    /// They ask with a key, of these globs.
+    /// The repository globs of the user's API key, if there is one.
     pub key: Option<Vec<String>>,
 }
 
@@ -193,7 +193,7 @@ impl Dice {
         pattern + &filter.replace("SECRET", secret).replace("OF", of)
     }
 
-    /// A request to any endpoint, about any repository: its line, and its body.
+    /// Returns the request line and body of a random request.
     pub fn question(&mut self, world: &World) -> (String, Value) {
         let repo = &world.repos[self.0.random_range(0..world.repos.len())];
         let path = repo.files.choose(&mut self.0).map_or("none.rs", |it| &it.2);
@@ -311,7 +311,8 @@ impl Dice {
 }
 
 impl World {
-    /// What the manual says that a person reads, found without the product's rules.
+    /// Computes a user's readable repositories from the documented rules, independently of the
+    /// product's code.
     pub fn readable(&self, Reader { name, groups, at_host, key }: &Reader) -> Vec<&Repo> {
         let is_for = |it: &&Grant| {
             it.everybody
@@ -340,7 +341,7 @@ impl World {
     }
 }
 
-/// An index of these repositories alone. One without files is still being imported.
+/// Indexes only these repositories. A repository without files is still being imported.
 pub async fn site_of(repos: &[&Repo]) -> Site {
     let site = Site::new().await;
     let home =
@@ -435,7 +436,7 @@ async fn upload_scip(site: &Site, repo: &Repo) {
     scip.publish(&upload).await.unwrap();
 }
 
-/// Stands in for ingest, which has the past of these repositories and asks nobody who they are.
+/// A mock of ingest, which serves the history of these repositories without checking permissions.
 pub struct Past(pub Vec<String>);
 
 #[async_trait::async_trait]

@@ -28,7 +28,7 @@ pub const GENERATION: Generation = Generation(1);
 /// A document to write: repository, path, text.
 pub type File<'a> = (&'a str, &'a str, &'a str);
 
-/// A store and the folder it is in, gone when dropped.
+/// A store in a temporary directory.
 pub struct Corpus {
     pub store: Store,
     pub dir: TempDir,
@@ -88,7 +88,7 @@ impl Corpus {
         shard.publish(&head, next).await.unwrap()
     }
 
-    /// The configuration of a node of its own cache folder.
+    /// Returns the configuration of a node with its own cache directory.
     pub fn config(&self, id: &str) -> QueryConfig {
         let mut config = QueryConfig::new(id, SHARDS, self.dir.path().join("cache").join(id));
         config.poll = Duration::from_millis(50);
@@ -179,7 +179,7 @@ pub async fn begin_rebuild(shard: &ShardStore) -> Arc<Link> {
     shard.publish(&head, head.begin_rebuild(start, now_ms())).await.unwrap()
 }
 
-/// An HTTP answer with everything read.
+/// A fully read HTTP response.
 pub struct Got {
     pub status: StatusCode,
     pub headers: http::HeaderMap,
@@ -192,7 +192,7 @@ impl Got {
     }
 }
 
-/// Asks a node without a network.
+/// Sends a request to a node in process.
 pub async fn get(node: &QueryNode, uri: &str) -> Got {
     send(node, Request::get(uri).body(Body::empty()).unwrap()).await
 }

@@ -28,12 +28,13 @@ const READ: ReadLimits =
     ReadLimits { max_records: 1_000, max_bytes: 1 << 20, max_wait: Duration::from_millis(100) };
 /// Longer than any restart of Kafka.
 const READ_WITHIN: Duration = Duration::from_secs(120);
-/// Clients wait for the checker, so its reader is replaced when it is behind for so long.
+/// Clients wait for the checker, so its reader is replaced if it lags for this long.
 const MAX_BEHIND: Duration = Duration::from_secs(12);
-/// Folds that are kept for each shard. An older one is computed again from the start.
+/// The number of replayed states to cache for each shard. Older states are recomputed from the
+/// start.
 const KEPT_FOLDS: usize = 64;
 
-/// Of the HTTP API, to a search for all files.
+/// The HTTP response to a search for all files.
 #[derive(Clone, Deserialize)]
 pub struct Answer {
     pub files: Vec<File>,
@@ -61,14 +62,14 @@ pub struct Checker {
 
 #[derive(Default)]
 struct Shard {
-    /// In the bucket.
+    /// The shard's directory in the bucket.
     folder: PathBuf,
-    /// From version 1 on.
+    /// All manifests, starting at version 1.
     manifests: Vec<Manifest>,
-    /// By offset.
+    /// The changes by offset.
     changes: BTreeMap<u64, Change>,
     read_to: u64,
-    /// By position.
+    /// The replayed states by position.
     folds: BTreeMap<u64, Model>,
 }
 
@@ -114,7 +115,7 @@ impl Checker {
         Ok(())
     }
 
-    /// A token for all that is known to be in the stream.
+    /// Returns a version token that covers every known record in the stream.
     pub fn written(&self) -> VersionToken {
         let ends =
             (0..).zip(&self.shards).map(|(id, it)| (ShardId(id), Offset(it.borrow().read_to)));
@@ -156,7 +157,7 @@ impl Checker {
             Ok(())
         });
         read.await.context(violation!(I5, "{part} is beyond the end of the stream"))?;
-        // Of a shard that ran out of time, the files that it did find have to be right.
+        // If a shard timed out, the files that it did return must still be correct.
         let is_whole = !coverage.is_cut_short(part.shard);
         let is_due =
             |key: &DocKey| is_whole || found.contains_key(&format!("{}/{}", key.repo, key.path));
@@ -172,7 +173,7 @@ impl Shard {
         Ok(version.checked_sub(1).and_then(|nth| self.manifests.get(nth as usize)))
     }
 
-    /// From the S3 server's files, which no fault hides.
+    /// Reads manifests directly from the S3 server's files, so that faults cannot hide them.
     fn read_manifests(&mut self) -> Result<()> {
         loop {
             let path = self.folder.join(format!("manifests/{:020}.pb", self.manifests.len() + 1));

@@ -1,4 +1,5 @@
-//! Asks each query node directly, without a balancer or retries, which would hide the answers of a node in trouble.
+//! Queries each node directly, because a load balancer or retries would hide a faulty node's
+//! responses.
 
 use super::{
     Run,
@@ -15,11 +16,11 @@ use ax_model::{ShardId, VersionToken};
 use std::time::Duration;
 
 const ASK_EVERY: Duration = Duration::from_millis(200);
-/// Longer than a pause, so that what a node says when it wakes is checked.
+/// Longer than a pause, so that the responses of a resumed node are checked too.
 const ANSWER_WITHIN: Duration = Duration::from_secs(6);
 
-/// Searches with no token, with that of its last answer, and with one for all that was written. Returns only with an
-/// error.
+/// Searches without a token, with the last response's token, and with a token for all writes.
+/// Returns only on an error.
 pub async fn search(run: &Run, node: &Node) -> Result<()> {
     let (mut pace, mut last) = (every(ASK_EVERY), None);
     for turn in (0..4).cycle() {
@@ -55,7 +56,7 @@ pub async fn ask(node: &Node, token: Option<&VersionToken>) -> Result<Option<Ans
     }
 }
 
-/// Fails unless every query node answers with exactly `pushed`, and sees a cluster that is well.
+/// Fails unless every query node returns exactly `pushed`, and reports a healthy cluster.
 pub async fn check_settled(run: &Run, pushed: &Files) -> Result<()> {
     for node in run.testbed.query_nodes() {
         let name = node.name;

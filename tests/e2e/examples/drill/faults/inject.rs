@@ -17,10 +17,10 @@ use std::{
     time::Duration,
 };
 
-/// How long a node that starts has to come across its damaged cache.
+/// How long a starting node has to detect its damaged cache.
 const NOTICED_WITHIN: Duration = Duration::from_secs(3);
 
-/// Without aiming at these, a segment's PUT would always come first.
+/// Manifest writes must be targeted explicitly, because a segment's PUT always precedes them.
 const MANIFEST_PUTS: [&str; SHARDS as usize] = [
     "PUT /automatosx/g1/s00000/manifests",
     "PUT /automatosx/g1/s00001/manifests",
@@ -76,7 +76,7 @@ impl Injection<'_> {
         }
     }
 
-    /// Lets the fault last.
+    /// Waits for the duration of the fault.
     async fn hold(&self) {
         self.log("begins");
         self.run.tally.while_active(self.fault.class, self.fault.lasts).await;
@@ -127,7 +127,7 @@ impl Injection<'_> {
         server.restart().await.map(|()| true)
     }
 
-    /// Any lease: its holder believes in it until the next renewal.
+    /// Revokes an arbitrary lease. Its holder does not notice until the next renewal.
     async fn revoke_lease(&self) -> Result<bool> {
         let endpoints = format!("--endpoints={}", self.run.testbed.etcd.lock().await.endpoint());
         let listed = output("etcdctl", &[&endpoints, "lease", "list"]).await.unwrap_or_default();
@@ -189,7 +189,7 @@ impl Injection<'_> {
         Ok(is_full && num_complaints()? > before)
     }
 
-    /// A line that sorts between those of the nodes' logs.
+    /// Logs a line that can be sorted by time together with the nodes' logs.
     fn log(&self, event: &str) {
         let path = self.run.testbed.folder.join("logs/faults.log");
         let line = format!("{:.6} {:?} {event}\n", jiff::Timestamp::now(), self.fault);

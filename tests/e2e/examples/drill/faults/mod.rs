@@ -27,14 +27,15 @@ use testbed::Testbed;
 use tokio::time::{Interval, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
-/// After so many faults the cluster has to settle. Otherwise a later kill would mend a process that is stuck.
+/// The cluster must settle after this many faults. Otherwise, a later kill could hide a stuck
+/// process.
 const FAULTS_PER_ROUND: u64 = 100;
 const MAX_AT_ONCE: usize = 5;
 const FAULT_EVERY: Duration = Duration::from_millis(600);
 /// The bound of I14, as in the simulation.
 const SETTLED_WITHIN: Duration = Duration::from_secs(120);
 
-/// What all parts of a run share.
+/// The shared state of a run.
 struct Run {
     testbed: Testbed,
     checker: Checker,
@@ -96,7 +97,7 @@ impl Run {
         Ok(())
     }
 
-    /// Waits until all is well and as in git, and returns how long that took.
+    /// Waits until the cluster is healthy and matches git, and returns the time that this took.
     async fn settle(&self, pusher: &Pusher<'_>) -> anyhow::Result<Duration> {
         let (began, pushed) = (Instant::now(), pusher.files().await?);
         let mut pace = every(Duration::from_millis(250));

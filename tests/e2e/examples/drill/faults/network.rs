@@ -14,10 +14,11 @@ use serde_json::Value;
 use std::fmt::Display;
 
 pub const HUB: &str = "10.77.0.1";
-/// Of each node's HTTP server. No packet to it is dropped, so that a node which is cut off is still asked.
+/// Each node's HTTP port. Its packets are never dropped, so that a partitioned node still receives
+/// requests.
 pub const HTTP_PORT: u16 = 7080;
 
-/// What nodes talk to, as its port.
+/// A service that nodes connect to. The discriminant is its port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Service {
     Etcd = 2379,
@@ -35,7 +36,7 @@ pub struct Link {
 
 /// Which packets of a link are dropped.
 pub struct Loss {
-    /// `None` for all.
+    /// The affected service, or `None` for all services.
     pub service: Option<Service>,
     pub outgoing_percent: u32,
     pub incoming_percent: u32,
@@ -108,7 +109,7 @@ impl Link {
         };
         let (outgoing, incoming) =
             (rules("saddr", loss.outgoing_percent), rules("daddr", loss.incoming_percent));
-        // Before addresses are translated, and after they are translated back.
+        // The rules apply before address translation on the way in, and after it on the way back.
         nft(&format!(
             "table ip {name} {{
                 chain outgoing {{ type filter hook prerouting priority -300; {outgoing} }}
@@ -123,7 +124,8 @@ impl Link {
         Ok(counters.filter_map(|rest| rest.split(' ').next()?.parse::<u64>().ok()).sum())
     }
 
-    /// Limits what reaches the node until `end`, and returns how often a packet had to wait.
+    /// Limits the node's incoming bandwidth until `end`, and returns how often a packet was
+    /// delayed.
     pub async fn throttle(&self, end: impl Future<Output = ()>) -> anyhow::Result<u64> {
         let name = self.name;
         words("tc", &format!("qdisc add dev {name} root tbf rate 64kbit burst 2k latency 1s"))

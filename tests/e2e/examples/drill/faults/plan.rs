@@ -27,7 +27,8 @@ pub enum Class {
     EmptyEtcd,
 }
 
-/// Each class with its weight. A service's fault stops all indexing, so these are rare: the others should meet work.
+/// The weight of each class. Service faults are rare because they stop all indexing, and the other
+/// faults should hit running work.
 pub const CLASSES: [(Class, u32, &str); 19] = [
     (Class::Kill, 8, "SIGKILL of a node"),
     (Class::Terminate, 5, "SIGTERM of a node"),
@@ -54,11 +55,11 @@ pub const CLASSES: [(Class, u32, &str); 19] = [
 pub struct Fault {
     pub class: Class,
     pub node: &'static str,
-    /// One that the node talks to.
+    /// A service that the node uses.
     pub service: Service,
-    /// From far less than a lease to twice as long.
+    /// The duration, from a fraction of a lease to two leases.
     pub lasts: Duration,
-    /// Decides what else is open, such as which bit flips.
+    /// A random value for the remaining choices, such as which bit to flip.
     pub choice: usize,
 }
 

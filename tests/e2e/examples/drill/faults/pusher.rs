@@ -1,4 +1,4 @@
-//! Commits to three repositories, and tells the checker each text first.
+//! Commits to three repositories, and registers each file's text with the checker first.
 
 use super::{Run, every};
 use anyhow::Result;
@@ -8,7 +8,7 @@ use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
-/// In the first line of every file.
+/// A word in the first line of every file.
 pub const WORD: &str = "needle";
 const PUSH_EVERY: Duration = Duration::from_millis(500);
 /// Paths of a repository that are written and deleted again and again.
@@ -57,7 +57,7 @@ impl<'a> Pusher<'a> {
         Ok(())
     }
 
-    /// What git holds.
+    /// Returns the files in git.
     pub async fn files(&self) -> Result<Files> {
         let mut files = Files::new();
         for repo in &self.repos {

@@ -23,12 +23,12 @@ struct Row {
     active: u32,
     tried: u64,
     effective: u64,
-    /// By [`Outcome`].
+    /// The number of responses for each [`Outcome`].
     answers: [u64; 3],
 }
 
 impl Tally {
-    /// Those that took effect.
+    /// Returns the number of faults that took effect.
     pub fn num_faults(&self) -> u64 {
         self.total.borrow().effective
     }

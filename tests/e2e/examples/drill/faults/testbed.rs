@@ -1,4 +1,5 @@
-//! The cluster: each node has its own network namespace, proxies and disk. A fault locks what it harms.
+//! The test cluster. Each node has its own network namespace, proxies and disk. A fault locks the
+//! resource that it affects.
 
 use super::{
     network::{self, HTTP_PORT, Link, Service},
@@ -30,7 +31,7 @@ pub const NODES: [&str; 10] = [
 ];
 pub const SHARDS: u32 = 4;
 pub const DISK_SIZE: &str = "size=1g";
-/// For a process to start or to end on a busy machine.
+/// The deadline for a process to start or exit on a busy machine.
 pub const PROCESS_WITHIN: Duration = Duration::from_secs(90);
 const BUCKET: &str = "automatosx";
 const TOPIC: &str = "ax.changes";
@@ -42,7 +43,7 @@ pub struct Testbed {
     pub s3: Mutex<S3>,
     /// Reaches Kafka without a proxy.
     pub stream: KafkaLog,
-    /// Has each object as a file.
+    /// The S3 server's directory, which has a file for each object.
     pub bucket: PathBuf,
     pub folder: PathBuf,
 }
@@ -53,7 +54,7 @@ pub struct Node {
     pub process: Mutex<Process>,
     pub link: Mutex<Link>,
     pub proxies: BTreeMap<Service, Mutex<Proxy>>,
-    /// Between its proxy and S3.
+    /// Intercepts responses between the node's proxy and S3.
     pub replies: Mutex<AnswerProxy>,
     pub disk: PathBuf,
 }
@@ -145,7 +146,8 @@ impl Node {
     }
 }
 
-/// Leases and the collector are quick, so that they act within faults of a few seconds.
+/// Uses short leases and frequent garbage collection, so that both act during faults of a few
+/// seconds.
 fn config(s3: &S3) -> String {
     format!(
         r#"

@@ -1,5 +1,5 @@
-//! Secrets go in through configuration, headers, addresses and panics, and come out nowhere. Whatever a secret is sent to
-//! refuses it, and repeats it in its refusal.
+//! Secrets in configuration, headers, URLs and panics must not appear in any output. Each mock
+//! service rejects the secret that it receives, and echoes it in the error.
 
 use super::WITHIN;
 use anyhow::ensure;
@@ -14,7 +14,7 @@ use serde_json::json;
 use std::{cell::RefCell, collections::BTreeSet, path::Path, time::Duration};
 use tokio::process::Command;
 
-/// Every secret has it.
+/// A substring of every secret.
 const MARK: &str = "c4n4ry";
 const PANIC: &str = "AX_TEST_PANIC";
 
@@ -23,7 +23,7 @@ struct Canaries {
     kinds: RefCell<BTreeSet<&'static str>>,
     /// Secrets that the server has made.
     made: RefCell<Vec<String>>,
-    /// All that came out, and where.
+    /// Every captured output, with its source.
     outputs: RefCell<Vec<(String, String)>>,
 }
 
@@ -51,7 +51,8 @@ impl Canaries {
         self.note("a command", [output.stdout, output.stderr].concat());
     }
 
-    /// Sections for back ends, and for all else. `echo` and `nowhere` are addresses.
+    /// Returns the backend sections and the remaining configuration. `echo` and `nowhere` are
+    /// addresses.
     fn config(&self, folder: &Path, echo: &str, nowhere: &str) -> [String; 2] {
         let file = |kind, text: String| {
             std::fs::write(folder.join(kind), text).unwrap();
@@ -197,7 +198,7 @@ impl Canaries {
     }
 }
 
-/// A provider, a bucket and a git server that refuses all, and says what it was sent.
+/// Starts a mock identity provider, bucket and git server, which rejects and echoes every request.
 async fn start_echo() -> String {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();

@@ -1,5 +1,5 @@
-//! Revocation on every node of a cluster, also when etcd is away or loses its data. `AX_REVOCATIONS=200` makes a
-//! measurement of it.
+//! Revocation applies on every node, even if etcd is unavailable or loses its data. Set
+//! `AX_REVOCATIONS=200` to measure its latency.
 
 use super::{ADMIN_TOKEN, SIGN_IN, WITHIN, run};
 use anyhow::ensure;
@@ -12,7 +12,7 @@ use reqwest::Method;
 use serde_json::json;
 use std::time::{Duration, Instant};
 
-/// Asks each node without a pause until it answers with this number of files, or this code.
+/// Polls each node until it returns this number of files, or this error code.
 async fn until_all_say(nodes: &[Api], expected: &str) {
     let until = async |node: &Api| {
         let deadline = Instant::now() + WITHIN;
@@ -31,7 +31,7 @@ async fn until_all_say(nodes: &[Api], expected: &str) {
     futures::future::join_all(nodes.iter().map(until)).await;
 }
 
-/// Makes a key of a person in the group `web`, and returns its clients of all nodes once it works.
+/// Creates a key for a user in the group `web`. Once the key works, returns a client for each node.
 async fn key_of(nodes: &[Api], name: &str) -> Vec<Api> {
     let request = nodes[0].as_person(name, "web").unwrap().request(Method::POST, "/api/v1/keys");
     let made = request.json(&json!({"name": name})).send().await.unwrap();
@@ -55,7 +55,7 @@ fn report(what: &str, mut times: Vec<Duration>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_revocation_counts_on_every_node_and_outlives_etcd() {
+async fn revocation_applies_on_every_node_and_survives_the_loss_of_etcd() {
     let more = [("AX_ACCESS__REQUESTS_PER_MINUTE", "0"), ("AX_ACCESS__MAX_AGE_SECONDS", "10")];
     let variables =
         SIGN_IN.into_iter().chain(more).map(|(name, value)| (name, value.to_owned())).collect();

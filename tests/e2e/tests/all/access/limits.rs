@@ -1,4 +1,5 @@
-//! What people bring passes, and what is far larger is refused by its code, by a server with little memory.
+//! A server with little memory accepts realistic input, and rejects oversized input with the right
+//! error code.
 
 use super::{ADMIN_TOKEN, SIGN_IN};
 use ax_e2e::standalone::Standalone;
@@ -64,7 +65,7 @@ async fn limits_of_size_nesting_and_rate_hold_under_a_cap_on_memory_and_time() {
         let answer = request.timeout(REFUSED_WITHIN).send().await.expect(what);
         assert_eq!(answer.status(), status, "{what}: {:.300}", answer.text().await.unwrap());
     }
-    // One person's flood is refused, and takes nothing from the many who come meanwhile.
+    // One user's flood of requests is rejected without affecting other users.
     let status = async |who: &str| {
         let request = api.request(Method::GET, "/api/v1/me").header("x-forwarded-user", who);
         request.timeout(REFUSED_WITHIN).send().await.unwrap().status().as_u16()

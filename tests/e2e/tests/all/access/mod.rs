@@ -10,7 +10,7 @@ use std::time::Duration;
 
 const WITHIN: Duration = Duration::from_secs(120);
 const ADMIN_TOKEN: &str = "the-admin-token-of-these-tests";
-/// A proxy on this machine says who people are.
+/// Settings for authentication by a local proxy.
 const SIGN_IN: [(&str, &str); 4] = [
     ("AX_CLUSTER__ADMIN_TOKEN", ADMIN_TOKEN),
     ("AX_PROXY__PEERS", "127.0.0.1"),

@@ -1,4 +1,4 @@
-//! What sign-in changes around a server: submodules, metrics, generations and `ax perf`.
+//! The effects of sign-in on submodules, metrics, generations and `ax perf`.
 
 use super::{ADMIN_TOKEN, SIGN_IN, WITHIN, run};
 use ax_e2e::{GitRepo, standalone::Standalone};
@@ -7,7 +7,7 @@ use ax_harness::free_port;
 const WORKLOAD: &str = "[[queries]]\nclass = 'one'\nlist = ['needle']\n[load]\nclients = 1\nwarm_up = '100ms'\nduration = '1s'\n";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn submodules_need_the_word_of_an_admin_and_tools_keep_working() {
+async fn with_sign_in_submodules_are_opt_in_and_tools_keep_working() {
     let folder = tempfile::tempdir().unwrap();
     let lib = GitRepo::init(folder.path().join("lib"), "lib").await.unwrap();
     let app = GitRepo::init(folder.path().join("app"), "app").await.unwrap();

@@ -1,4 +1,4 @@
-//! Disks that flip bits, disks that are full, and how often a segment is on one.
+//! Bit flips, full disks, and the number of copies of a segment on disk.
 
 use super::{NOTICED_WITHIN, goes_on, good_repo};
 use anyhow::{Context as _, ensure};
@@ -37,14 +37,15 @@ async fn flipped_bits_are_never_served() {
     is_noticed(&mut server).await.unwrap();
     println!("{cached} cached and {stored} stored segments damaged");
 
-    // The same bits again: the store is whole.
+    // Flipping the same bits again restores the store.
     flip_all(&data.join("store")).unwrap();
     eventually(NOTICED_WITHIN, "the store is mended", async || goes_on(&server).await)
         .await
         .unwrap();
 }
 
-/// Every segment of the store is damaged and none is cached: no file may be found, and not "nothing".
+/// With every segment damaged and none cached, a search must return neither files nor a complete
+/// empty result.
 async fn is_noticed(server: &mut Standalone) -> anyhow::Result<()> {
     let api = server.api().clone();
     let looks = async || {
@@ -58,7 +59,7 @@ async fn is_noticed(server: &mut Standalone) -> anyhow::Result<()> {
     server.process().wait_for("says that segments are damaged", NOTICED_WITHIN, looks).await
 }
 
-/// Flips a bit in the middle of every segment below a folder; how many there are.
+/// Flips a bit in every segment below a directory, and returns the number of segments.
 fn flip_all(folder: &Path) -> anyhow::Result<usize> {
     let files: Vec<PathBuf> = WalkDir::new(folder)
         .into_iter()
@@ -109,10 +110,11 @@ async fn a_full_disk_stops_nothing_but_writing() {
     goes_on(&server).await.unwrap();
 }
 
-/// One copy in the store, and one that indexer and query node share under their own names, also when a
-/// merge of a later run takes its parts from the cache: two to mend each other, and no third.
+/// The store has one copy, and the indexer and the query node share another through hard links.
+/// This also holds when a merge reads cached segments after a restart. Two copies are enough to
+/// repair each other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_segment_is_on_the_disk_twice() {
+async fn segment_has_only_two_copies_on_disk() {
     let folder = tempfile::tempdir().unwrap();
     let repo = good_repo(folder.path()).await.unwrap();
     let data = folder.path().join("data");
@@ -122,7 +124,7 @@ async fn a_segment_is_on_the_disk_twice() {
         if n == 12 {
             server.kill_and_restart().await.unwrap();
         }
-        // The same paths, so the same shard: enough segments there for merges.
+        // The same paths go to the same shard, which then has enough segments to merge.
         repo.write("d.txt", noise(n, 20_000)).unwrap();
         repo.write("e.txt", format!("commit{n}\n")).unwrap();
         repo.commit("one more").await.unwrap();
@@ -160,7 +162,7 @@ impl Held {
         Ok(Self { store: role("store")?, indexer: role("indexer")?, query: role("query")? })
     }
 
-    /// Bytes beside the store, and bytes in it.
+    /// Returns the bytes outside and inside the store.
     fn check(&self) -> anyhow::Result<(u64, u64)> {
         for (id, (inode, _)) in &self.indexer {
             let cached = self.query.get(id).map(|(inode, _)| inode);
@@ -171,7 +173,7 @@ impl Held {
         ensure!(local.is_disjoint(&stored), "the store's copy is its own: {self:?}");
         let num_bytes =
             |files: &BTreeSet<&(u64, u64)>| files.iter().map(|file| file.1).sum::<u64>();
-        // By number: in the store they are packed.
+        // Compare counts instead of sizes, because the store's copies are compressed.
         ensure!(local.len() <= stored.len(), "{} beside {}: {self:?}", local.len(), stored.len());
         Ok((num_bytes(&local), num_bytes(&stored)))
     }
@@ -183,7 +185,7 @@ fn segments_in(folder: &Path) -> anyhow::Result<Files> {
         let Some(id) = entry.file_name().to_str().and_then(|name| name.strip_suffix(".seg")) else {
             continue;
         };
-        // Gone meanwhile: it is not there.
+        // Skip files that were deleted during the scan.
         if let Ok(facts) = entry.metadata() {
             files.insert(id.to_owned(), (facts.ino(), facts.len()));
         }
@@ -241,7 +243,7 @@ impl Disk {
 
 impl Drop for Disk {
     fn drop(&mut self) {
-        // Lazily, since the server on it may die after us.
+        // Unmount lazily, because the server may still be running.
         let _ = std::process::Command::new("umount").arg("-l").arg(&self.path).output();
     }
 }

@@ -1,5 +1,5 @@
-//! What people and disks do wrong: each gives a typed error with its stable code, loses nothing, and
-//! the server goes on answering.
+//! User errors and disk faults must produce stable error codes, lose no data, and leave the server
+//! running.
 
 mod disks;
 mod parser_crashes;
@@ -13,7 +13,7 @@ use reqwest::Method;
 use serde_json::Value;
 use std::{path::Path, time::Duration};
 
-/// Within which the server must have seen a fault, or have recovered from it.
+/// The deadline for the server to detect a fault or recover from it.
 const NOTICED_WITHIN: Duration = Duration::from_secs(180);
 
 /// A repository called `good` with three files that have a needle.
@@ -26,14 +26,14 @@ async fn good_repo(folder: &Path) -> anyhow::Result<GitRepo> {
     Ok(repo)
 }
 
-/// The server still answers, completely and rightly.
+/// Checks that the server still returns complete and correct results.
 async fn goes_on(server: &Standalone) -> anyhow::Result<()> {
     let found = server.api().count("content:needle repo:good").await?;
     ensure!(found == 3, "{found} files");
     server.no_panics()
 }
 
-/// A request as a program might send it; status and body.
+/// Sends a request, and returns the status and the body.
 async fn send(
     server: &Standalone,
     method: Method,
@@ -49,7 +49,7 @@ async fn send(
     Ok((status, body))
 }
 
-/// The fault that ingest tells about a repository; empty when there is none.
+/// Returns the failure that ingest reports for a repository, or an empty string.
 async fn failure(server: &Standalone, repo: &str) -> anyhow::Result<String> {
     let repo = server.api().repo(repo).await?;
     Ok(repo["progress"]["failure"].as_str().unwrap_or_default().to_owned())

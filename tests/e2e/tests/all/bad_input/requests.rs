@@ -1,4 +1,4 @@
-//! Requests that cannot be answered.
+//! Invalid requests.
 
 use super::{NOTICED_WITHIN, goes_on, good_repo, send};
 use anyhow::{Context as _, ensure};
@@ -7,10 +7,10 @@ use reqwest::Method;
 use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
-/// Path, status, code, and what the fault's JSON must hold.
+/// The path, the status, the error code, and text that the error must contain.
 type Case = (&'static str, u16, &'static str, &'static str);
 
-/// Queries that are wrong: the fault has a span and a hint.
+/// Invalid queries, whose errors have a span and a hint.
 const QUERIES: &[Case] = &[
     ("foo%20(bar", 400, "AX-Q001", "\"span\":[4,"),
     ("%22foo", 400, "AX-Q001", "\"span\":[0,"),
@@ -24,7 +24,7 @@ const QUERIES: &[Case] = &[
     ("case:maybe", 400, "AX-Q005", "yes"),
 ];
 
-/// Everything else that a URL can get wrong.
+/// Other invalid URLs.
 const PATHS: &[Case] = &[
     ("/api/v1/search", 400, "AX-A001", "`q`"),
     ("/api/v1/search?q=", 400, "AX-Q001", "\"q\""),
@@ -51,7 +51,7 @@ const PATHS: &[Case] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn requests_that_cannot_be_answered_say_why() {
+async fn invalid_requests_get_explanatory_errors() {
     let folder = tempfile::tempdir().unwrap();
     let repo = good_repo(folder.path()).await.unwrap();
     let data = folder.path().join("data");
@@ -73,7 +73,7 @@ async fn requests_that_cannot_be_answered_say_why() {
     goes_on(&server).await.unwrap();
 }
 
-/// The hint of the fault that a path must give.
+/// Checks the error for a path, and returns its hint.
 async fn refused(
     server: &Standalone,
     path: &str,
@@ -147,7 +147,7 @@ async fn passwords_are_not_shown(server: &Standalone) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// An import that cannot come about ends the wait for it; a removal is waited for until it is seen.
+/// Waiting ends when an import fails, or when a removal becomes visible.
 async fn waits_end(server: &Standalone) -> anyhow::Result<()> {
     let add = ["repos", "add", "/no/such/folder", "--name", "gone", "--wait"];
     let done = tokio::time::timeout(NOTICED_WITHIN, server.client(&add)).await??;
@@ -162,7 +162,7 @@ async fn waits_end(server: &Standalone) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What is answered to bytes that no client library would send.
+/// Sends raw bytes, and returns the response.
 async fn said_to(server: &Standalone, request: String) -> anyhow::Result<String> {
     let address = server.api().base().trim_start_matches("http://").to_owned();
     let mut stream = tokio::net::TcpStream::connect(address).await?;
@@ -181,7 +181,8 @@ async fn said_to(server: &Standalone, request: String) -> anyhow::Result<String>
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
-/// 10 MB: in a body it is a fault; in a URL the listener itself hangs up, or says 414.
+/// A 10 MB body gets an API error. For a 10 MB URL, the listener returns 414 or closes the
+/// connection.
 async fn far_too_large(server: &Standalone) -> anyhow::Result<()> {
     let large = "x".repeat(10 << 20);
     let body = format!(r#"{{"source": "{large}"}}"#);
@@ -189,7 +190,7 @@ async fn far_too_large(server: &Standalone) -> anyhow::Result<()> {
         Ok((status, fault)) => {
             ensure!((status, fault["code"].as_str()) == (413, Some("AX-A006")), "{fault}");
         }
-        // Refused before all of it was sent: the client may see only that.
+        // If the server rejects the request early, the client may only see a send error.
         Err(error) => ensure!(error.to_string().contains("send"), "{error:#}"),
     }
     let url = format!("{}/api/v1/search?q={large}", server.api().base());
@@ -210,7 +211,7 @@ async fn far_too_large(server: &Standalone) -> anyhow::Result<()> {
             "{answer}"
         );
     }
-    // What fits into a request line but not into a query's limits.
+    // This query fits in a request line, but exceeds the query limits.
     let long = format!("/api/v1/search?q={}", "a%20".repeat(5_000));
     let (status, fault) = send(server, Method::GET, &long, "").await?;
     ensure!((status, fault["code"].as_str()) == (413, Some("AX-Q003")), "{status} {fault}");

@@ -1,4 +1,4 @@
-//! Repositories that are broken, or go away.
+//! Corrupt and missing repositories.
 
 use super::{NOTICED_WITHIN, failure, goes_on, good_repo};
 use anyhow::ensure;
@@ -36,7 +36,7 @@ async fn object(repo: &GitRepo, revision: &str) -> anyhow::Result<PathBuf> {
     Ok(repo.path().join(".git/objects").join(folder).join(file))
 }
 
-/// What can be read is searchable; what cannot is listed with the reason.
+/// Readable files are searchable, and unreadable files are listed with the reason.
 async fn unreadable_files_are_listed(server: &mut Standalone) -> anyhow::Result<()> {
     server.imported("broken").await?;
     let api = server.api();
@@ -54,7 +54,7 @@ async fn unreadable_files_are_listed(server: &mut Standalone) -> anyhow::Result<
     Ok(())
 }
 
-/// A commit whose tree is gone: nothing of it can be read, and the repository says so.
+/// If a commit's tree is missing, the repository reports a failure.
 async fn without_its_tree(server: &Standalone, path: PathBuf) -> anyhow::Result<()> {
     let repo = GitRepo::init(path, "treeless").await?;
     repo.write("a.txt", "text\n")?;
@@ -81,7 +81,7 @@ async fn fails_with(server: &Standalone, repo: &str, code: &str) -> anyhow::Resu
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_repository_that_vanishes_stays_as_last_seen_and_goes_on_when_it_is_back() {
+async fn missing_repository_stays_searchable_and_recovers() {
     let folder = tempfile::tempdir().unwrap();
     let good = good_repo(folder.path()).await.unwrap();
     let repo = GitRepo::init(folder.path().join("large"), "large").await.unwrap();

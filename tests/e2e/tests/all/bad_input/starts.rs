@@ -23,7 +23,7 @@ const CONFIGS: &[(&str, &str, &str)] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn wrong_configurations_are_refused_by_name() {
+async fn configuration_errors_name_the_invalid_setting() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("ax.toml");
     for (text, code, names) in CONFIGS {
@@ -59,7 +59,7 @@ async fn a_second_server_leaves_the_first_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_data_folder_that_is_none_is_called_so() {
+async fn invalid_data_directory_is_reported() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("file");
     fs::write(&file, "x").unwrap();
@@ -73,7 +73,7 @@ async fn a_data_folder_that_is_none_is_called_so() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_reader_that_went_away_and_odd_variables_are_no_panic() {
+async fn closed_output_and_unusual_variables_cause_no_panic() {
     use std::os::unix::ffi::OsStrExt;
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
@@ -85,7 +85,7 @@ async fn a_reader_that_went_away_and_odd_variables_are_no_panic() {
     assert!(done.status.success() && said.is_empty(), "{}: {said}", done.status);
 }
 
-/// A server that must end by itself.
+/// Runs a server that is expected to exit.
 async fn serve(data: &Path, listen: &str) -> anyhow::Result<Output> {
     let mut command = Command::new(ax::binary().await?);
     command.arg("serve").arg("--data").arg(data).args(["--listen", listen]).kill_on_drop(true);

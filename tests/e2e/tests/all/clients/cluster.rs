@@ -1,4 +1,4 @@
-//! Sessions of agents, and links of people, with a cluster whose processes die.
+//! MCP sessions and file links in a cluster whose processes are killed.
 
 use ax_e2e::{
     GitRepo, ax,
@@ -48,7 +48,8 @@ async fn sessions_and_links_outlive_nodes() {
     history_over_mutual_tls(&mut cluster).await;
 }
 
-/// Both revisions of the protocol, over HTTP and through `ax mcp`. A node dies while the second page is asked for.
+/// Tests both protocol versions, over HTTP and through `ax mcp`. A node is killed during the
+/// request for the second page.
 async fn sessions(cluster: &mut Cluster) {
     let base = cluster.front().unwrap().base().to_owned();
     let newest =

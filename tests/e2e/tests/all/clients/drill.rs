@@ -16,7 +16,7 @@ const TOKEN: &str = "a-token-of-this-test";
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_drill_is_refused_aborted_or_passed() {
     let variables = vec![("AX_CLUSTER__ADMIN_TOKEN", TOKEN.to_owned())];
-    // No lease may end just because the machine is busy.
+    // Leases must not expire on a busy machine.
     let settings = Settings { variables, lease_ttl: WITHIN, shards: 2, ..Settings::default() };
     let mut cluster = Cluster::start("drill", settings).await.unwrap();
     cluster.start_anew("coordinator-2", ax::binary().await.unwrap()).await.unwrap();
@@ -60,7 +60,7 @@ async fn a_drill_is_refused_aborted_or_passed() {
     assert!(report.contains("Observed: a search failed"), "{report}");
 }
 
-/// Does what Kubernetes does.
+/// Restarts the drained process, as Kubernetes would.
 async fn restart_the_drained(cluster: &mut Cluster) {
     let names =
         ["coordinator", "coordinator-2", "indexer-1", "indexer-2", "ingest", "ingest-2", "query-2"];

@@ -1,4 +1,4 @@
-//! The past of a file, compared with what git says.
+//! Compares file history with git.
 
 use ax_e2e::{GitRepo, standalone::Standalone};
 use std::collections::BTreeSet;
@@ -34,10 +34,10 @@ async fn history_has_both_sides_of_a_merge_unless_it_is_off() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn history_goes_on_before_a_file_was_deleted_and_made_again() {
+async fn history_continues_past_the_deletion_of_a_recreated_file() {
     let folder = tempfile::tempdir().unwrap();
     let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
-    // The second life begins with the text that the first ended with. In between, the name is a folder's.
+    // The file is recreated with its last content. In between, a directory has its name.
     for life in [["1", "2"], ["2", "3"], ["4", "5"]] {
         for (path, texts) in [("f/inner", ["a", "b"]), ("f", life)] {
             repo.git(&["rm", "-r", "--ignore-unmatch", "f"]).await.unwrap();
@@ -56,7 +56,7 @@ async fn history_goes_on_before_a_file_was_deleted_and_made_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_earlier_version_has_the_marks_of_its_patterns() {
+async fn earlier_version_has_its_matches_highlighted() {
     let folder = tempfile::tempdir().unwrap();
     let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
     let text = format!("fn lock() {{}}\r\n\r\nstruct Lock; // é lock\r\n//{}far", " ".repeat(9000));

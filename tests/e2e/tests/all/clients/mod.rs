@@ -1,5 +1,5 @@
-//! What other people's programs rely on: MCP by its official client library, links to the past of files, and the
-//! OpenAPI description.
+//! Interfaces for other programs: MCP through its official client library, links to file history,
+//! and the OpenAPI description.
 
 mod any_revision;
 mod cluster;

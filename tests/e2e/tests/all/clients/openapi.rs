@@ -1,4 +1,5 @@
-//! Each operation of the description is asked of a server, with each of its parameters, and must answer as it says.
+//! Calls each OpenAPI operation with each of its parameters, and validates the response against the
+//! description.
 
 use anyhow::Context;
 use ax_e2e::{GitRepo, standalone::Standalone};
@@ -9,7 +10,7 @@ use ax_store::{Quarantined, Store, StoreConfig};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// A value for each text, and for the numbers that need one.
+/// Example values for all string parameters, and for the numeric parameters that need one.
 const VALUES: &str = "q=lock repo=shop id=shop path=a.rs branch=main blob= lang=rust connection=few \
     kind=function timeout=9s wait_for= after= symbol=lock col=4 shard=0 offset=0 snapshot=first member=nobody \
     rev=main base=HEAD cursor= since=2026-01-01 until=today interval=month \
@@ -17,13 +18,13 @@ const VALUES: &str = "q=lock repo=shop id=shop path=a.rs branch=main blob= lang=
     pattern=lock replacement=hold filter=lang:rust report=markdown";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_server_answers_as_its_description_says() {
+async fn responses_match_the_openapi_description() {
     let folder = tempfile::tempdir().unwrap();
     let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
     repo.write("a.rs", "fn lock() { lock() }\n").unwrap();
     repo.write("a.bin", "\0").unwrap();
     repo.commit("first").await.unwrap();
-    // No lease may end just because the machine is busy.
+    // Leases must not expire on a busy machine.
     let variables = [("AX_CLUSTER__LEASE_TTL_MS", "60000")];
     let data = folder.path().join("data");
     let mut server = Standalone::spawn(&data, &[repo.path()], &variables).await.unwrap();
@@ -93,8 +94,9 @@ async fn the_server_answers_as_its_description_says() {
                     request = request.json(&body);
                 }
                 let answer = request.send().await.unwrap();
-                // There is no such change, job or member, so that these show the form of errors. The next
-                // test has their answers. Without an admin token there are no keys, grants or people either.
+                // The change, job and member do not exist, so these requests check the error
+                // format. The next test covers their successful responses. Keys, grants and users
+                // are also unavailable without an admin token.
                 let is_of_access =
                     ["/me", "/keys", "/grants", "/people"].iter().any(|it| path.contains(it));
                 let status = if (is_of_access || method == "post" && path.ends_with("/plugins"))
@@ -138,7 +140,7 @@ async fn jobs_tasks_replays_and_drains_answer_as_described() {
     let mut server = Standalone::spawn(folder.path(), &[], &variables).await.unwrap();
     server.ready().await.unwrap();
     let (description, http) = (strict_description(&server).await, reqwest::Client::new());
-    // `route` is as in the description, and `values` are for its braces. With a body it is a POST.
+    // `values` fill the placeholders in `route`. A request with a body uses POST.
     let ask = async |route: &str, values: &[&str], body: Option<Value>| {
         let (route, mut values) = (format!("/api/v1/{route}"), values.iter().copied());
         let parts: Vec<_> = route
@@ -282,7 +284,7 @@ async fn every_operation_that_changes_something_needs_the_token() {
     assert!(num_refused >= 8, "{num_refused}");
 }
 
-/// The description, changed so that a field that is not described fails, too.
+/// Returns the description, modified to reject undocumented fields.
 async fn strict_description(server: &Standalone) -> Value {
     let mut description = server.api().get_ok("/api/v1/openapi.json", &[]).await.unwrap();
     for schema in description["components"]["schemas"].as_object_mut().unwrap().values_mut() {
@@ -293,7 +295,7 @@ async fn strict_description(server: &Standalone) -> Value {
     description
 }
 
-/// With the parameters that are needed, then with each other one beside them.
+/// Returns a URL with the required parameters, and another for each optional parameter.
 fn addresses(path: &str, operation: &Value) -> Vec<String> {
     let (mut path, mut needed, mut others) = (path.to_owned(), String::new(), vec![String::new()]);
     for parameter in operation["parameters"].as_array().unwrap() {
@@ -320,7 +322,8 @@ fn addresses(path: &str, operation: &Value) -> Vec<String> {
         .collect()
 }
 
-/// Each optional number at its bounds and just beyond them, and whether it is within.
+/// Sets each optional number to its bounds and just beyond them, and returns whether each value is
+/// valid.
 fn around_bounds(path: &str, operation: &Value) -> Vec<(String, bool)> {
     let (plain, mut all) = (addresses(path, operation).remove(0), Vec::new());
     for parameter in operation["parameters"].as_array().unwrap() {

@@ -1,4 +1,4 @@
-//! What a person may read at a code host is what they find.
+//! Users find exactly the repositories that they may read at the code host.
 
 use super::{
     ADMIN_TOKEN, WITHIN, declared, deliver,
@@ -30,7 +30,8 @@ async fn start(host: &Double, kind: &str, sync_seconds: u32) -> (Standalone, Str
     (server, ingest, ann)
 }
 
-/// `begins` goes to the host and agrees there; `ends` comes back with the code. Returns the status of that.
+/// `begins` authorises the link at the host, and `ends` submits the code. Returns the callback's
+/// status.
 pub(super) async fn link(host: &Double, begins: &Api, ends: &Api) -> u16 {
     let away = begins.request(Method::GET, "/auth/link/work").send().await.unwrap();
     let header = |name| away.headers()[name].to_str().unwrap();
@@ -103,7 +104,7 @@ async fn a_linked_account_is_listed_again_until_the_host_refuses_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_webhook_takes_a_permission_away_even_while_the_host_cannot_be_asked() {
+async fn webhook_revokes_a_permission_while_the_host_is_unavailable() {
     let host = &Double::start("github", 5).await;
     let (_server, ingest, ann) = start(host, "github", 3600).await;
     assert_eq!(link(host, &ann, &ann).await, 303);

@@ -10,7 +10,8 @@ use anyhow::ensure;
 use ax_harness::eventually;
 use serde_json::json;
 
-/// With its lease, a follower on a busy machine would lose what the last listing missed.
+/// If the lease expired on a busy machine, ingest would forget which repositories the last listing
+/// missed.
 const LONG_LEASE: &str = "cluster.lease_ttl_ms = 60000";
 
 pub fn add(name: &str, host: &Double) -> String {
@@ -94,14 +95,14 @@ async fn an_operator_plans_syncs_and_removes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_declared_is_applied_and_what_is_taken_out_goes() {
+async fn declared_connections_are_applied_and_undeclared_ones_removed() {
     let host = &Double::start("github", 3).await;
     let (server, ingest) = serve(&[host], &declared(host, "sync_seconds = 3600")).await;
     server.api().wait_for_count(WORD, 3, WITHIN).await.unwrap();
     host.change(3, |it| it.path = "acme/r3".into());
     webhook(&ingest, host, "created", 3).await;
     server.api().wait_for_count(WORD, 4, WITHIN).await.unwrap();
-    // Hidden, and back as private, since the token still sees it.
+    // The repository is hidden, and then listed as private because the token can still read it.
     host.change(0, |it| it.private = true);
     webhook(&ingest, host, "privatized", 0).await;
     server.api().wait_for_count(&format!("{WORD} public:no"), 1, WITHIN).await.unwrap();
@@ -127,7 +128,7 @@ async fn what_is_declared_is_applied_and_what_is_taken_out_goes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn git_takes_the_token_to_no_other_server() {
+async fn git_sends_the_token_to_no_other_server() {
     let (host, other) = (&Double::start("github", 1).await, &Double::start("github", 1).await);
     host.state().moved_to = Some(other.url.clone());
     let (server, _) = serve(&[host, other], &format!("{LONG_LEASE}\n{}", declared(host, ""))).await;

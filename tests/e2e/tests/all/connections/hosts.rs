@@ -1,4 +1,4 @@
-//! The client of each host against its double.
+//! Tests each host's client against its mock.
 
 use super::double::{Double, Repo, TOKEN, reply};
 use aws_lc_rs::{encoding::AsDer as _, rsa, signature::KeyPair as _};
@@ -16,7 +16,7 @@ fn client(host: &Double, more: Value) -> Option<Client> {
     Some(Client::new(settings, authorities.unwrap()).unwrap())
 }
 
-/// The last parts of the names that a complete listing wants.
+/// Returns the last name component of each repository that a complete listing selects.
 async fn wanted(client: &Client) -> String {
     let listing = client.list().await;
     assert_eq!(listing.failure, None);
@@ -40,7 +40,7 @@ pub fn install_app(host: &Double) {
 }
 
 #[tokio::test]
-async fn every_host_is_listed_to_its_end_or_says_why_not() {
+async fn every_host_is_listed_completely_or_reports_an_error() {
     for kind in KINDS.into_iter().filter(|it| *it != "list") {
         let host = Double::start(kind, 5).await;
         let client = client(&host, json!({})).unwrap();
@@ -66,7 +66,7 @@ async fn every_host_is_listed_to_its_end_or_says_why_not() {
 }
 
 #[tokio::test]
-async fn each_exclusion_wins_and_is_named_or_is_refused() {
+async fn each_exclusion_is_applied_and_reported_or_rejected() {
     let mut num_refused = 0;
     for kind in KINDS.into_iter().filter(|it| *it != "list") {
         let host = Double::start(kind, 2).await;
@@ -95,7 +95,7 @@ async fn each_exclusion_wins_and_is_named_or_is_refused() {
 }
 
 #[tokio::test]
-async fn owners_globs_and_topics_include() {
+async fn owners_globs_and_topics_select_repositories() {
     let (github, gitlab) = (Double::start("github", 2).await, Double::start("gitlab", 1).await);
     github.change(1, |it| it.topics = vec!["rust"]);
     github.change(2, |it| *it = Repo::named("ann/open"));
@@ -119,7 +119,7 @@ async fn owners_globs_and_topics_include() {
 }
 
 #[tokio::test]
-async fn rate_limits_are_told_from_refusals() {
+async fn rate_limits_are_distinguished_from_denied_access() {
     let host = Double::start("github", 1).await;
     let client = client(&host, json!({"users": ["ann"]})).unwrap();
     let far = ("x-ratelimit-reset", "99999999999");
@@ -151,7 +151,7 @@ async fn rate_limits_are_told_from_refusals() {
 }
 
 #[tokio::test]
-async fn a_short_limit_is_waited_for_and_no_request_overtakes() {
+async fn short_rate_limit_pauses_all_requests() {
     let host = Double::start("github", 1).await;
     let client = client(&host, json!({"token_file": "", "token": TOKEN})).unwrap();
     host.state().script.push_back(Some(reply(429, &[("retry-after", "1")], "")));

@@ -1,5 +1,5 @@
-//! Repositories are added, renamed, archived, made private and deleted, and the token is revoked in the middle of a
-//! listing. `AX_REPOSITORIES=1000` makes a measurement of it.
+//! Repositories are added, renamed, archived, made private and deleted, and the token is revoked
+//! during a listing. Set `AX_REPOSITORIES=1000` to measure a large connection.
 
 use super::{
     ADMIN_TOKEN, WITHIN, declared,
@@ -17,13 +17,13 @@ const SECRET_REPO: &str = "acme/secret";
 struct Watch<'a> {
     host: &'a Double,
     api: Api,
-    /// What was found at the end of the last step.
+    /// The search results at the end of the previous step.
     before: BTreeSet<String>,
 }
 
 impl Watch<'_> {
-    /// Waits until just the host's public repositories are found. None that stays may be missing in any answer, under
-    /// one of its names.
+    /// Waits until searches find exactly the host's public repositories. A repository that stays
+    /// public must be in every response, under its old or new name.
     async fn until_true(&mut self, what: &str, cause: impl Future<Output = ()>) {
         let began = Instant::now();
         cause.await;
@@ -58,11 +58,11 @@ async fn the_index_follows_the_host_and_loses_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_reader_of_what_is_public_follows_the_host_and_finds_nothing_else() {
+async fn public_reader_finds_exactly_the_hosts_public_repositories() {
     live(&format!("{}[grants.open]\neverybody = true\npublic = true", with_sign_in(""))).await;
 }
 
-/// `rules` are what keeps private repositories from who searches.
+/// `rules` is the configuration that hides private repositories from the user.
 async fn live(rules: &str) {
     let count =
         std::env::var_os("AX_REPOSITORIES").map_or(12, |it| it.to_string_lossy().parse().unwrap());
@@ -119,7 +119,7 @@ async fn live(rules: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_listing_misses_is_not_public_and_a_namesake_inherits_nothing() {
+async fn unlisted_repository_is_not_public_and_a_reused_name_inherits_nothing() {
     let host = &Double::start("github", 4).await;
     host.change(0, |it| it.private = true);
     let rules = format!(
@@ -132,13 +132,14 @@ async fn what_a_listing_misses_is_not_public_and_a_namesake_inherits_nothing() {
     watch.until_true("imported", async {}).await;
     api.wait_for_count(WORD, 4, WITHIN).await.unwrap();
 
-    // The token does not see them any more. They are too many to be removed.
+    // The token can no longer see these repositories, and there are too many to remove
+    // automatically.
     watch.until_true("missed", async { host.state().repos.retain(|id, _| *id < 2) }).await;
     assert_eq!(api.count(WORD).await.unwrap(), 4);
 
     let private = host.state().repos.remove(&0).unwrap();
     let name = host.name(&private.path);
-    // While git cannot fetch the new one, all that has the name is of the former.
+    // Until git can fetch the new repository, all files under this name belong to the old one.
     host.state().refuses_git = true;
     host.change(9, |it| it.path = private.path);
     let search = async || watch.api.search(WORD, &[("all", "true")]).await.unwrap();

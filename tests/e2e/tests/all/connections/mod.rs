@@ -1,4 +1,4 @@
-//! Connections to code hosts, against doubles of them on loopback.
+//! Connections to mock code hosts on loopback.
 
 mod accounts;
 mod cluster;
@@ -22,7 +22,8 @@ const SECRET: &str = "secret-of-webhooks";
 
 const ADMIN_TOKEN: &str = "the-admin-token-of-these-tests";
 
-/// Sections by which a proxy on this machine says who people are, with more keys of `[access]`.
+/// Returns the configuration for authentication by a local proxy, with additional `[access]`
+/// settings.
 fn with_sign_in(more: &str) -> String {
     format!(
         "[cluster]\nadmin_token = '{ADMIN_TOKEN}'\n[proxy]\npeers = ['127.0.0.1']\ngroups_header = 'X-Forwarded-Groups'\n\
@@ -59,7 +60,8 @@ async fn serve(hosts: &[&Double], config: &str) -> (Standalone, String) {
     (server, format!("http://{listen}"))
 }
 
-/// Runs `ax connections`, which has to print `expected`, and to fail just when that is the code of an error.
+/// Runs `ax connections`, which must print `expected`. It must fail if and only if `expected` is an
+/// error code.
 async fn says(api: &Api, arguments: &str, expected: &str) -> String {
     let words: Vec<_> = ["connections"].into_iter().chain(arguments.split(' ')).collect();
     let run = async || {

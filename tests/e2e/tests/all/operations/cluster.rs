@@ -1,4 +1,5 @@
-//! On Kafka, etcd and S3: more shards in another store while pushes and queries go on, then the loss of everything but a backup.
+//! Reshards a cluster into another store during pushes and queries, and then restores it from
+//! nothing but a backup.
 
 use super::{WITHIN, ax, refused, report, says, shows};
 use crate::support::{EVERGREEN, EVERGREEN_FILES, Rehearsal};
@@ -15,7 +16,7 @@ const EARLIER: &str = "s3://automatosx/earlier";
 const BACKUP: &str = "s3://automatosx/backup";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn more_shards_and_back_then_everything_from_a_backup() {
+async fn cluster_is_resharded_switched_back_and_restored_from_a_backup() {
     let variables = vec![("AX_STORE__OTHERS", format!("{BACKUP},{EARLIER},{OTHER}"))];
     let settings = Settings { shards: 2, variables, ..Settings::default() };
     let mut rehearsal = Rehearsal::start("generations", settings).await.unwrap();
@@ -66,7 +67,7 @@ async fn switch_while_processes_die(rehearsal: &mut Rehearsal) {
     all_show(rehearsal, 2).await;
 }
 
-/// What was pushed after the snapshot comes back from the stream, without ingest.
+/// Pushes after the snapshot are recovered from the stream, without ingest.
 async fn lose_all_but_the_stream(rehearsal: &mut Rehearsal) {
     let front = &rehearsal.front.clone();
     ax(front, &format!("snapshot create earlier --to {EARLIER}")).await;

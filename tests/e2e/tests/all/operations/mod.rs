@@ -1,4 +1,4 @@
-//! What operators do to a cluster that keeps answering: snapshots, restores, new generations, drains and rollouts.
+//! Operations on a serving cluster: snapshots, restores, new generations, drains and rollouts.
 
 mod cluster;
 mod open_loop;
@@ -10,7 +10,7 @@ use ax_e2e::{Api, Documents};
 use ax_harness::eventually;
 use std::io::Write as _;
 
-/// Runs a command, whose words have no spaces; its exit status, and all that it printed.
+/// Runs a command whose arguments contain no spaces, and returns its exit status and output.
 async fn try_ax(api: &Api, command: &str) -> (i32, String) {
     let words: Vec<_> = command.split(' ').collect();
     let run = async || {
@@ -55,7 +55,7 @@ async fn shows(api: &Api, generation: u32, wanted: &Documents) {
     eventually(WITHIN, &format!("generation {generation} has the documents"), look).await.unwrap();
 }
 
-/// Prints a figure past the capture of the test's output.
+/// Prints a measurement, bypassing the test's output capture.
 fn report(text: impl std::fmt::Display) {
     writeln!(std::io::stderr(), "{text}").unwrap();
 }

@@ -7,11 +7,11 @@ use std::time::Duration;
 use tokio::{task::JoinSet, time::Instant};
 use tokio_util::sync::CancellationToken;
 
-/// With more on their way the cluster is overloaded, and the run ends.
+/// With more requests in flight, the cluster is overloaded and the run stops.
 const MAX_IN_FLIGHT: usize = 2000;
 
-/// Asks `rate` times a second while `work` runs. Every answer must be right and complete. Returns their times, each from
-/// when it was due.
+/// Sends `rate` queries per second while `work` runs. Every response must be correct and complete.
+/// Returns the latencies, measured from each request's scheduled time.
 pub async fn during(api: &Api, rate: u32, work: impl Future<Output = ()>) -> Vec<Duration> {
     let stop = CancellationToken::new();
     let asking = tokio::spawn(ask_until(api.clone(), rate, stop.clone()));
@@ -29,7 +29,7 @@ pub async fn during(api: &Api, rate: u32, work: impl Future<Output = ()>) -> Vec
     answered.into_iter().flatten().collect()
 }
 
-/// How many there are, their median, 99th percentile and greatest.
+/// Summarises the count, median, p99 and maximum.
 pub fn summary(mut times: Vec<Duration>) -> String {
     times.sort();
     let [p50, p99, most] =

@@ -1,6 +1,7 @@
 //! Every role is replaced in turn under load: by the same build, and in a second test by the previous release and back.
 //!
-//! `AX_ROLLS` and `AX_RATE` make a measurement of it: so many rolling restarts, with so many queries a second.
+//! For a longer measurement, set `AX_ROLLS` to the number of rolling restarts and `AX_RATE` to the
+//! queries per second.
 
 use super::{
     WITHIN, ax,
@@ -102,14 +103,14 @@ fn number_from_env(name: &str, default: u32) -> u32 {
     std::env::var_os(name).map_or(default, |value| value.to_string_lossy().parse().unwrap())
 }
 
-/// The process is stopped, so that it hears of no drain and its lease ends, as after a crash.
+/// The process is paused, so it misses the drain request and its lease expires, as after a crash.
 async fn a_crash_is_no_hand_over(rehearsal: &mut Rehearsal) {
     rehearsal.cluster.process("indexer-2").unwrap().signal(Signal::SIGSTOP).unwrap();
     refused(&rehearsal.front, "drain indexer-2 --timeout 20s", "may have crashed").await;
     rehearsal.cluster.restart("indexer-2").await.unwrap();
 }
 
-/// While `query-2` is the only query node.
+/// Requires that `query-2` is the only query node.
 async fn a_node_on_trial_stands_apart(rehearsal: &mut Rehearsal, program: &Path) {
     rehearsal.cluster.set_variable("AX_QUERY__LOCAL_ONLY", "true");
     rehearsal.cluster.start_anew("query-3", program).await.unwrap();
@@ -132,7 +133,7 @@ impl Rollout {
             ("AX_COORDINATION__PREFIX", "/ax/"),
         ];
         let variables = variables.map(|(name, value)| (name, value.to_owned())).to_vec();
-        // So long that the times tell a hand-over from the end of a lease.
+        // The lease is long enough to distinguish a handover from an expiry.
         let settings = Settings { variables, ..Settings::default() };
         let mut rehearsal = Rehearsal::start(name, settings).await.unwrap();
         rehearsal.cluster.start_anew("coordinator-2", program).await.unwrap();
@@ -150,7 +151,8 @@ impl Rollout {
         }
     }
 
-    /// Going back and forth in the same order puts each role of each release beside the others of the other.
+    /// Downgrading and upgrading in the same order makes each role run with the other release's
+    /// roles.
     async fn back_and_forth(&mut self, previous: &Path, this: &Path) {
         let front = &self.rehearsal.front.clone();
         self.replace(&ORDER, previous).await;

@@ -1,4 +1,4 @@
-//! The commands, as a person types them to `ax serve`.
+//! The operator commands against `ax serve`.
 
 use super::{WITHIN, ax, refused, says, shows, try_ax};
 use ax_e2e::{Documents, GitRepo, standalone::Standalone};
@@ -34,7 +34,7 @@ fn has_segments(cache: &Path) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_point_in_time_comes_back_in_place_and_in_another_folder() {
+async fn point_in_time_is_restored_in_place_and_to_another_directory() {
     let folder = tempfile::tempdir().unwrap();
     let [data, other, backup] = ["data", "other", "backup"].map(|name| folder.path().join(name));
     let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
@@ -95,7 +95,7 @@ async fn a_point_in_time_comes_back_in_place_and_in_another_folder() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_generation_that_answers_otherwise_is_served_only_by_force() {
+async fn generation_with_different_results_is_served_only_by_force() {
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path().join("data");
     let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
@@ -120,7 +120,7 @@ async fn a_generation_that_answers_otherwise_is_served_only_by_force() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_tokenizer_comes_from_the_old_segments_and_outlasts_a_restore() {
+async fn tokenizer_change_is_built_from_old_segments_and_survives_a_restore() {
     let folder = tempfile::tempdir().unwrap();
     let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
     repo.write("a.txt", "导出报表\n只有登录以后才能下载\n文件按照日期排列\n").unwrap();
@@ -156,7 +156,7 @@ async fn another_tokenizer_comes_from_the_old_segments_and_outlasts_a_restore() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn scheduled_snapshots_are_copied_and_a_failure_is_said() {
+async fn scheduled_snapshots_are_copied_and_failures_are_reported() {
     let folder = tempfile::tempdir().unwrap();
     let [data, backup] = ["data", "backup"].map(|name| folder.path().join(name));
     let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
@@ -199,7 +199,7 @@ async fn scheduled_snapshots_are_copied_and_a_failure_is_said() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_generation_in_another_store_is_restored_and_never_taken_for_empty() {
+async fn generation_in_another_store_is_restored_and_never_treated_as_empty() {
     let folder = tempfile::tempdir().unwrap();
     let [data, other] = ["data", "other"].map(|name| folder.path().join(name));
     let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();

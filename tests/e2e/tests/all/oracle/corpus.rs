@@ -1,5 +1,5 @@
-//! The files: sources of the crates that this workspace is built from, which every machine that builds
-//! it has, in the versions that `Cargo.lock` names; and the hand-made ones of [`edges`].
+//! The corpus consists of this workspace's dependencies at the versions in `Cargo.lock`, which
+//! every build machine has, and the edge cases in [`edges`].
 
 use super::{edges, read};
 use anyhow::{Context as _, ensure};
@@ -14,7 +14,7 @@ use walkdir::WalkDir;
 
 /// The folder of the first [`NUM_SAMPLED`] files from crates.
 pub const SAMPLE: &str = "sample/";
-/// The folder of the others.
+/// The directory of the remaining files from crates.
 pub const BULK: &str = "crates/";
 
 const NUM_SAMPLED: usize = 100;
@@ -26,7 +26,7 @@ pub struct Corpus {
     root: PathBuf,
     /// The same files with the line ends of Unix.
     unix_root: PathBuf,
-    /// Those from crates, as paths below the root, sorted.
+    /// The sorted paths of the files from crates, relative to the root.
     paths: Vec<String>,
 }
 
@@ -48,7 +48,7 @@ impl Corpus {
     pub async fn make(folder: &Path) -> anyhow::Result<Self> {
         let (root, unix_root) = (folder.join("corpus"), folder.join("unix"));
         let mut files = candidates().await?;
-        // An order that mixes crates; by path within equal hashes.
+        // Sorting by hash mixes the crates. The path breaks ties.
         files.sort_by_cached_key(|(name, _)| (fnv(name), name.clone()));
         let num_files = ax_harness::quick_or_full(600, 3_000);
         let mut paths = Vec::new();
@@ -57,7 +57,7 @@ impl Corpus {
                 break;
             }
             let bytes = fs::read(&source)?;
-            // Text in an encoding that ripgrep would have to be told is for the edge cases.
+            // The edge cases cover the encodings that ripgrep does not detect.
             if bytes.contains(&0) || std::str::from_utf8(&bytes).is_ok() {
                 let path =
                     format!("{}{name}", if paths.len() < NUM_SAMPLED { SAMPLE } else { BULK });
@@ -75,22 +75,22 @@ impl Corpus {
         Ok(Self { root, unix_root, paths })
     }
 
-    /// Where they are.
+    /// Returns the corpus directory.
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// Where they are with the line ends of Unix.
+    /// Returns the directory of the copy with Unix line endings.
     pub fn unix_root(&self) -> &Path {
         &self.unix_root
     }
 
-    /// How many there are.
+    /// Returns the number of files.
     pub fn num_files(&self) -> usize {
         self.paths.len() + edges::files().len()
     }
 
-    /// The lines of a file from a crate, counted around; none when it is not text.
+    /// Returns the lines of a file from a crate, or none if it is not text. The index wraps around.
     pub fn lines_of(&self, index: usize) -> Vec<String> {
         let path = &self.paths[index % self.paths.len()];
         let text = read(&self.root, path).unwrap_or_default();
@@ -120,7 +120,7 @@ async fn candidates() -> anyhow::Result<Vec<(String, PathBuf)>> {
     Ok(files)
 }
 
-/// The packages that are built on this machine: those for other platforms need not be there.
+/// Lists the packages for this platform, because the others may not have been downloaded.
 async fn packages() -> anyhow::Result<Vec<Package>> {
     let version = output(Command::new("rustc").arg("-vV")).await?;
     let host = version.lines().find_map(|line| line.strip_prefix("host: ")).context("a host")?;

@@ -1,12 +1,12 @@
-//! Files made by hand: everything about bytes, line ends and letters that a search can get wrong.
+//! Edge cases for encodings, line endings and letters.
 
 /// Files here are in Windows-1252.
 pub const LATIN1_FOLDER: &str = "edges/windows-1252";
 
-/// Files in which returns alone end lines. ripgrep has no option for them.
+/// Files with CR line endings, which ripgrep does not support.
 pub const LONE_RETURNS: &[&str] = &["edges/cr-only.txt", "edges/cr-last.txt"];
 
-/// Files with a NUL further in than anybody looks before he decides that a file is text.
+/// Files whose first NUL is beyond the prefix that binary detection reads.
 pub const LATE_NUL: &[&str] = &["edges/late-nul.txt"];
 
 /// Paths and contents.

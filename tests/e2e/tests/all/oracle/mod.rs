@@ -1,5 +1,5 @@
-//! The oracle: `ax serve` and ripgrep over the same files find the same lines, for hundreds of patterns
-//! drawn from those files and for every edge that was thought of by hand. None is excepted.
+//! `ax serve` and ripgrep must find the same lines, for hundreds of sampled patterns and for all
+//! edge cases.
 //!
 //! A pattern that matches all over, such as `.`, is compared on the edges and a sample of the other files: millions of
 //! further lines would take minutes, and show nothing new.
@@ -23,9 +23,10 @@ type Line = (String, u64);
 
 /// Differences shown for one pattern.
 const SHOWN: usize = 5;
-/// A pattern with more lines in the sample matches all over.
+/// A pattern that matches more lines in the sample is not run on the whole corpus.
 const MAX_SAMPLED_LINES: usize = 100;
-/// Compared on all files nevertheless, for an answer with thousands of them.
+/// This frequent pattern is still run on the whole corpus, to test a response with thousands of
+/// files.
 const ALL_OVER: &str = "^$";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -60,8 +61,8 @@ async fn every_pattern_finds_the_lines_that_ripgrep_finds() {
     server.no_panics().unwrap();
 }
 
-/// What ax leaves out with a reason is what ripgrep calls binary, but for one documented difference:
-/// ripgrep gives up at a NUL anywhere, ax only at one in the first 8 KiB, as git does.
+/// ax skips the files that ripgrep considers binary, with one documented difference: ripgrep stops
+/// at any NUL, whereas ax and git only check the first 8 KiB.
 async fn binary_files_are_the_same(
     server: &Standalone,
     corpus: &Corpus,
@@ -128,7 +129,7 @@ struct Summary {
     partial: bool,
 }
 
-/// Asks ax for every line; the counts of the answer must be those of what it lists.
+/// Requests every matching line, and checks that the response's totals equal its contents.
 async fn ask(api: &Api, query: &str) -> anyhow::Result<BTreeSet<Line>> {
     let options = [("all", "true"), ("lines", "100000"), ("timeout", "170s")];
     let asked = [&[("q", query)], &options[..]].concat();

@@ -1,18 +1,19 @@
-//! What is searched for: drawn from the corpus by a fixed seed, and chosen by hand.
+//! The search patterns. Some are sampled from the corpus with a fixed seed, and the others are
+//! fixed.
 //!
-//! `\A` is not among it. In ax it is the start of the file; ripgrep 13 takes it for the start of each
-//! line, and with `--multiline` finds it again behind every match.
+//! `\A` is excluded. In ax, it matches the start of the file. In ripgrep 13, it matches the start
+//! of each line, and with `--multiline` also after every match.
 
 use super::corpus::Corpus;
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 
-/// The same draw in every run.
+/// A fixed seed gives the same patterns in every run.
 const SEED: u64 = 20_260_214;
 
-/// How a pattern's text is meant.
+/// How the pattern's text is interpreted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// As it stands.
+    /// Literal text.
     Literal,
     /// A regular expression that matches within lines.
     Regex,
@@ -20,19 +21,19 @@ pub enum Kind {
     MultiLine,
 }
 
-/// One thing to search for, in both.
+/// A pattern for both ax and ripgrep.
 #[derive(Debug, Clone)]
 pub struct Pattern {
-    /// How it is meant.
+    /// How the pattern's text is interpreted.
     pub kind: Kind,
-    /// As ripgrep takes it.
+    /// The text in ripgrep's syntax.
     pub text: String,
     /// Whether upper and lower case differ.
     pub case_sensitive: bool,
 }
 
 impl Pattern {
-    /// As ax takes it.
+    /// Returns the pattern as an ax query.
     pub fn query(&self) -> String {
         let case = if self.case_sensitive { "yes" } else { "no" };
         match self.kind {
@@ -44,7 +45,7 @@ impl Pattern {
     }
 }
 
-/// A slash before a space would be a division, and no regular expression.
+/// A slash followed by a space would be parsed as a division instead of a regex.
 fn slashed(text: &str) -> String {
     let text = text.replace('/', r"\/");
     text.strip_prefix(' ').map_or(text.clone(), |rest| format!(r"\x20{rest}"))
@@ -54,7 +55,7 @@ fn quoted(text: &str) -> String {
     text.replace('\\', r"\\").replace('"', "\\\"").replace('\t', r"\t").replace('\r', r"\r")
 }
 
-/// All of them.
+/// Returns all patterns.
 pub fn all(corpus: &Corpus) -> Vec<Pattern> {
     let mut draw = Draw { corpus, random: StdRng::seed_from_u64(SEED) };
     let mut patterns = Vec::new();
@@ -110,7 +111,7 @@ impl Draw<'_> {
         ]
     }
 
-    /// A piece of a line as text, and escaped in a regular expression with any white space for its own.
+    /// Samples part of a line, both as a literal and as a regex that accepts any whitespace.
     fn fragments(&mut self) -> [Pattern; 2] {
         let piece = self.fragment();
         let escaped = regex::escape(&self.fragment()).replace(' ', r"\s+");
@@ -159,7 +160,7 @@ impl Draw<'_> {
         })
     }
 
-    /// Looks at random lines until `make` makes something of one.
+    /// Samples lines until `make` returns a value.
     fn until<T>(&mut self, make: impl Fn(&[String], usize) -> Option<T>) -> T {
         loop {
             let lines = self.corpus.lines_of(self.random.random_range(0..usize::MAX));

@@ -1,4 +1,4 @@
-//! What ripgrep finds.
+//! Runs ripgrep to get the expected results.
 
 use super::{
     Line,
@@ -17,12 +17,12 @@ pub struct Ripgrep<'a> {
 }
 
 impl<'a> Ripgrep<'a> {
-    /// Over `corpus`, without `left_out`.
+    /// Searches `corpus`, except for the files in `left_out`.
     pub fn new(corpus: &'a Corpus, left_out: BTreeSet<String>) -> Self {
         Self { corpus, left_out }
     }
 
-    /// The lines that a pattern matches in all but the bulk of the crates.
+    /// Returns the matching lines in the edge cases and the sample.
     pub async fn search_sample(&self, pattern: &Pattern) -> anyhow::Result<BTreeSet<Line>> {
         let mut found = self.search(pattern, &["edges", SAMPLE]).await?;
         found.retain(|(path, _)| {
@@ -34,7 +34,7 @@ impl<'a> Ripgrep<'a> {
         Ok(found)
     }
 
-    /// The lines that it matches there.
+    /// Returns the matching lines in the remaining files.
     pub async fn search_bulk(&self, pattern: &Pattern) -> anyhow::Result<BTreeSet<Line>> {
         self.search(pattern, &[BULK]).await
     }
@@ -42,7 +42,7 @@ impl<'a> Ripgrep<'a> {
     /// Within lines, ripgrep finds matches with `--crlf` in the files as they were saved. A pattern over several lines
     /// needs the line ends of Unix.
     async fn search(&self, pattern: &Pattern, args: &[&str]) -> anyhow::Result<BTreeSet<Line>> {
-        // To ripgrep, a return in a pattern is a part of a line's end.
+        // ripgrep treats a CR in a pattern as part of a line ending.
         let has_return = pattern.text.contains('\r') || pattern.text.contains(r"\r");
         match pattern.kind == Kind::MultiLine || has_return {
             true => self.search_unix(pattern, args).await,
@@ -83,7 +83,7 @@ impl<'a> Ripgrep<'a> {
     }
 }
 
-/// Files that ripgrep takes for binary: those it says nothing about unless told to read them as text.
+/// Returns the files that ripgrep considers binary.
 pub async fn binary_files(root: &Path) -> anyhow::Result<BTreeSet<String>> {
     let mut rg = rg(root);
     rg.args(["--binary", "--no-heading", "--with-filename", "-e", r"\x00|[^\x00]", "./"]);

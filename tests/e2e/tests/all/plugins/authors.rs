@@ -1,4 +1,4 @@
-//! The tools of an author.
+//! The commands for plugin authors.
 
 use super::{WITHIN, guests, shop};
 use ax_harness::eventually;
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use std::fs;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_plugin_is_begun_tested_and_profiled() {
+async fn plugin_is_created_tested_and_profiled() {
     let (_shop, ann) = shop(&[("a", "")], &[]).await;
     for (template, language, source) in [
         ("secrets", "rust", "src/lib.rs"),
@@ -33,7 +33,7 @@ async fn a_plugin_is_begun_tested_and_profiled() {
     ann.is_refused("plugin new My_rust", "is not empty").await;
     ann.is_refused("plugin build", "to create a plugin, run `ax plugin new`").await;
 
-    // As an editor of Windows saves them.
+    // Save the files as a Windows editor would.
     let (mut tagger, saved) =
         (guests::tagger("one"), |text: &str| format!("\u{feff}{}", text.replace('\n', "\r\n")));
     tagger.manifest = saved(&tagger.manifest);
@@ -68,7 +68,7 @@ async fn a_plugin_is_begun_tested_and_profiled() {
         "{printed}"
     );
 
-    // Its tag is as long as the call has files.
+    // The length of this plugin's tag is the number of files in the call.
     let mut moody = guests::tagger("one");
     moody.text = moody.text.replacen(
         "(block $done",
@@ -129,7 +129,7 @@ async fn each_save_is_swapped_in_and_its_calls_can_be_replayed() {
     kill(Pid::from_raw(dev.id().unwrap() as i32), Signal::SIGINT).unwrap();
     assert!(dev.wait().await.unwrap().success());
     ann.is_refused("x guest", "unknown command").await;
-    // A terminal that is closed, also after somebody else has ended the trial.
+    // Simulate closing the terminal, both before and after another user has removed the trial.
     for is_removed in [false, true] {
         let mut dev = ann.command("plugin dev --in plugin").await.spawn().unwrap();
         prints("shop").await;

@@ -37,7 +37,7 @@ async fn with_the_required_filter_no_secret_is_stored_sent_or_logged() {
     shop.repo.remove(".env").unwrap();
     shop.repo.commit("second").await.unwrap();
     ann.finds("later", "small.txt").await;
-    // Until ingest has reported the new head, the page takes the first commit for the present.
+    // Until ingest reports the new head, the page treats the first commit as current.
     let second = shop.repo.git(&["rev-parse", "HEAD"]).await.unwrap();
     let is_reported = async || {
         let repo = ann.api.repo("shop").await?.to_string();
@@ -73,7 +73,7 @@ async fn with_the_required_filter_no_secret_is_stored_sent_or_logged() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_filter_counts_for_what_is_indexed_already_and_fails_closed() {
+async fn filter_applies_to_already_indexed_files_and_fails_closed() {
     let files = [
         ("keep", "kept word\n"),
         ("redact", "Redact word\n"),
@@ -100,7 +100,7 @@ async fn a_filter_counts_for_what_is_indexed_already_and_fails_closed() {
     };
     eventually(WITHIN, "the counts are those after the filter", counts).await.unwrap();
 
-    // Its file is lost, and so is what was compiled of it.
+    // Delete the plugin's file and its compiled code.
     for lost in walkdir::WalkDir::new(shop.server.data()).into_iter().flatten() {
         if lost.path().extension().is_some_and(|it| it == "wasm" || it == "code") {
             std::fs::remove_file(lost.path()).unwrap();
@@ -189,7 +189,7 @@ async fn a_filter_whose_host_does_not_answer_drops_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_trial_of_a_filter_leaves_nothing_behind_and_replaces_none() {
+async fn filter_trial_leaves_no_state_and_replaces_no_installed_filter() {
     let (_shop, ann) = shop(&[("redact", "Redact word\n")], &[]).await;
     let package = STANDARD.encode(guests::censor().package().unwrap().bytes);
     let send = async |method| {
@@ -205,7 +205,7 @@ async fn a_trial_of_a_filter_leaves_nothing_behind_and_replaces_none() {
     ann.sees("guest", |it| it["state"] == "running").await;
     assert_eq!(send(Method::POST).await, 409);
 
-    // What a killed `ax plugin dev` leaves, over an installed plugin and alone.
+    // Simulate the state after `ax plugin dev` is killed, with and without an installed version.
     ann.ax("plugin disable guest").await;
     for is_installed in [true, false] {
         assert!(send(Method::POST).await.is_success());

@@ -33,11 +33,11 @@ async fn during_commands<T>(
     tokio::select! { result = searches => result, () = run_all => unreachable!() }
 }
 
-/// Installs all that a server takes, and returns the names of the commands among them.
+/// Installs every plugin that the server accepts, and returns the names of the command plugins.
 async fn install_all(ann: &Person) -> Vec<&'static str> {
     let mut commands = Vec::new();
     for (name, guest, causes) in guests::hostile() {
-        // Filters fail closed, so that these are given a file of their own.
+        // Filters fail closed, so restrict them to a separate file.
         let (world, guest) =
             (guest.package().unwrap().manifest.world, guest.named(&format!("{name}@1.0.0")));
         ann.write(&if world == World::Filter { guest.with("files = ['victim']") } else { guest });

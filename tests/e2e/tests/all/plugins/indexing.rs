@@ -4,7 +4,7 @@ use super::{guests, shop};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_analyser_comes_is_upgraded_and_goes_without_a_restart() {
+async fn analyser_is_installed_upgraded_and_removed_without_a_restart() {
     let files = [
         ("a.py", "# alpha bravo\n"),
         ("b.py", "bravo = 1\n"),

@@ -1,4 +1,5 @@
-//! Plugins in real processes, by the commands that people use. `tests/plugins` tries those of real toolchains.
+//! Plugins in real processes, managed through the CLI. `tests/plugins` covers plugins built with
+//! real toolchains.
 
 mod authors;
 mod cluster;
@@ -20,11 +21,11 @@ use tempfile::TempDir;
 use tokio::process::Command;
 
 const WITHIN: Duration = Duration::from_secs(120);
-/// No ranker is late, and no lease ends, just because the machine is busy.
+/// These settings prevent ranker timeouts and lease expiry on a busy machine.
 const VARIABLES: [(&str, &str); 2] =
     [("AX_PLUGINS__POLL_MS", "200"), ("AX_PLUGINS__RANKER_MS", "10000")];
 
-/// Somebody with a terminal, and a server to ask.
+/// A user who runs commands against a server.
 struct Person {
     home: TempDir,
     api: Api,
@@ -44,7 +45,7 @@ impl Person {
         command
     }
 
-    /// The exit status, and all that it printed.
+    /// Runs a command, and returns its exit status and output.
     async fn try_to(&self, line: &str) -> (i32, String) {
         let output = self.command(line).await.output().await.unwrap();
         (
@@ -101,7 +102,7 @@ impl Person {
         eventually(WITHIN, query, has_them).await.unwrap();
     }
 
-    /// Waits until the catalogue says this of a plugin, and returns its entry.
+    /// Waits until a plugin's catalogue entry satisfies a condition, and returns the entry.
     async fn sees(&self, name: &str, holds: impl Fn(&Value) -> bool) -> Value {
         let look = async || {
             let all = self.api.get_ok("/api/v1/plugins", &[]).await?;

@@ -7,7 +7,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_ranker_orders_the_best_200_and_one_that_fails_leaves_the_order() {
+async fn ranker_reorders_the_best_200_and_a_failure_keeps_the_order() {
     let files: Vec<_> = (0..80)
         .map(|it| (format!("{it:02}.txt"), format!("needle\n{}", "hay ".repeat(it * 9))))
         .chain((0..200).map(|it| (format!("{it}.c"), format!("pin{}", " ".repeat(it)))))
@@ -81,7 +81,7 @@ async fn a_ranker_orders_the_best_200_and_one_that_fails_leaves_the_order() {
         "{late}"
     );
 
-    // Nobody writes into the pipe, so that the next start never has the ranker loaded.
+    // The pipe has no writer, so the ranker never finishes loading after the next start.
     let key = shop.server.data().join("compiled/key");
     std::fs::remove_file(&key).unwrap();
     assert!(std::process::Command::new("mkfifo").arg(&key).status().unwrap().success());
@@ -96,7 +96,7 @@ async fn a_ranker_orders_the_best_200_and_one_that_fails_leaves_the_order() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_compilation_ends_at_its_bound() {
+async fn compilation_is_stopped_at_its_limit() {
     let (_shop, ann) = shop(&[("a", "word\n")], &[("AX_PLUGINS__COMPILE_BYTES", "67108864")]).await;
     ann.write(&guests::guest(
         "command",
@@ -152,7 +152,7 @@ async fn a_command_finds_what_its_caller_may_read() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_plugin_gets_its_settings_and_reaches_its_host_alone() {
+async fn plugin_gets_its_settings_and_can_reach_only_its_allowed_host() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let host = listener.local_addr().unwrap().to_string();
     let routes = Router::new()

@@ -1,4 +1,4 @@
-//! The registry, its page and its exports; and one of OCI.
+//! The plugin registry with its page and exports, and OCI registries.
 
 use super::{Person, guests, shop};
 use axum::{
@@ -15,7 +15,7 @@ use std::{
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
+async fn catalogue_escapes_text_and_loses_no_change() {
     let (mut shop, ann) = shop(&[("a", "")], &[]).await;
     let description = r#"=1+2, "<script>é;@3"#;
     ann.publish(guests::by_size(1).with(&format!("description = '{description}'")), "sizes@1.0.0")
@@ -62,7 +62,7 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     std::fs::write(newest.path(), whole.replace("\"enabled\":true", "\"enabled\":false")).unwrap();
     shop.server.kill_and_restart().await.unwrap();
     ann.is_refused("plugin", "is corrupt").await;
-    // With the right checksum, and a manifest that nobody has signed.
+    // The checksum is valid, but the manifest is unsigned.
     let body = whole.split_once("\"catalogue\":").unwrap().1.strip_suffix('}').unwrap();
     let body = body.replace("\"description\":\"\"", "\"description\":\"forged\"");
     let sum: String = Sha256::digest(&body).iter().map(|byte| format!("{byte:02x}")).collect();
@@ -79,7 +79,7 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     }
 }
 
-/// A registry as the distribution specification has it, whose tokens are for `ann:secret`.
+/// A mock OCI registry, which issues tokens for `ann:secret`.
 fn oci(host: String, stored: Arc<Mutex<HashMap<String, Bytes>>>) -> Router {
     Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| -> Response {
         let shown = headers.get(header::AUTHORIZATION).map_or("", |it| it.to_str().unwrap());
@@ -105,7 +105,7 @@ fn oci(host: String, stored: Arc<Mutex<HashMap<String, Bytes>>>) -> Router {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_plugin_goes_through_a_registry_of_oci_with_its_signature() {
+async fn plugin_keeps_its_signature_through_an_oci_registry() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let (host, stored) =
         (listener.local_addr().unwrap().to_string(), Arc::<Mutex<HashMap<_, _>>>::default());

@@ -1,4 +1,4 @@
-//! Requests, and the form of their answers: status, type, which fields there are and of which kind, what was found.
+//! Records and compares responses: their status, content type, field types and results.
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::standalone::Standalone;
@@ -6,7 +6,7 @@ use ax_harness::eventually;
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeSet, path::Path, process::Command, time::Duration};
 
-/// A debug build on a machine that compiles beside it.
+/// A deadline that is long enough for a debug build on a busy machine.
 const FOUND_WITHIN: Duration = Duration::from_secs(180);
 const FIRST: &str = "/api/v1/search?q=acquire_lock";
 
@@ -163,7 +163,8 @@ fn found(files: &[Value]) -> Value {
     json!(found)
 }
 
-/// Keys and kinds, not contents. A list has the form of all its elements together.
+/// Returns the keys and types of a value, without its contents. The shape of a list combines all
+/// its elements.
 fn shape(value: &Value) -> Value {
     match value {
         Value::Object(fields) => {
@@ -186,7 +187,7 @@ fn shape(value: &Value) -> Value {
     }
 }
 
-/// Where the answers `now` are less than those `then`.
+/// Lists the parts of the responses in `then` that `now` lacks.
 pub fn gone(then: &Map<String, Value>, now: &Map<String, Value>) -> Vec<String> {
     let mut gone = Vec::new();
     for (request, was) in then {
@@ -208,7 +209,7 @@ pub fn gone(then: &Map<String, Value>, now: &Map<String, Value>) -> Vec<String> 
     gone
 }
 
-/// Notes where `new` lacks something of `old`. What was null, or is, may be anything.
+/// Records the parts of `old` that `new` lacks. A null on either side matches any type.
 fn lacks(old: &Value, new: &Value, at: &str, gaps: &mut Vec<String>) {
     match (old, new) {
         (Value::Object(old), Value::Object(new)) => {
@@ -230,7 +231,7 @@ fn lacks(old: &Value, new: &Value, at: &str, gaps: &mut Vec<String>) {
 }
 
 #[test]
-fn what_an_answer_lacks_is_named() {
+fn missing_response_fields_are_reported() {
     let old =
         shape(&json!({ "a": [{ "b": 1 }, { "c": "x" }], "d": null, "e": { "f": true }, "g": [] }));
     let of = |new: Value| {

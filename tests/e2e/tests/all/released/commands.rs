@@ -1,4 +1,4 @@
-//! Commands and their flags, as `--help` tells them.
+//! Reads commands and their flags from `--help`.
 
 use anyhow::{Context as _, ensure};
 use regex::Regex;
@@ -17,7 +17,7 @@ pub async fn run(args: &[&str]) -> anyhow::Result<Output> {
     ax.args(args).kill_on_drop(true).output().await.context("run ax")
 }
 
-/// What the build under test offers.
+/// Returns the commands of the build under test.
 pub async fn offered() -> anyhow::Result<Commands> {
     let mut commands = Commands::new();
     let mut left = vec!["ax".to_owned()];
@@ -44,7 +44,7 @@ fn read(help: &str) -> (BTreeSet<String>, Vec<String>) {
     (flags, names.filter(|name| name != "help").collect())
 }
 
-/// What was there `then` and is not `now`.
+/// Lists the commands and flags that are in `then` but not in `now`.
 pub fn gone(then: &Commands, now: &Commands) -> Vec<String> {
     let mut gone = Vec::new();
     for (command, flags) in then {
@@ -58,7 +58,7 @@ pub fn gone(then: &Commands, now: &Commands) -> Vec<String> {
 }
 
 #[test]
-fn a_help_text_is_read() {
+fn help_text_is_parsed() {
     let (flags, commands) = read(
         "Usage: ax <COMMAND>\n\nCommands:\n  search  Search --not-a-flag\n  repos   List\n          more\n  help    Help\n\n\
          Options:\n  -h, --help           Help\n      --max-lines <N>  Lines [default: 3]\n",

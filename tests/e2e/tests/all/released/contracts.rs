@@ -4,7 +4,8 @@ use anyhow::Context as _;
 use regex::Regex;
 use std::{collections::BTreeMap, fs, path::Path};
 
-/// By full name: a field's number and what it is, an enum's value, a call's name and its messages.
+/// The members of each declaration by its full name: field numbers and types, enum values, and RPC
+/// signatures.
 pub type Contracts = BTreeMap<String, BTreeMap<String, String>>;
 
 /// Everything that the `.proto` and `.wit` files below `folder` declare.
@@ -28,7 +29,7 @@ fn parse(text: &str, contracts: &mut Contracts) -> anyhow::Result<()> {
     let text = comments.replace_all(text, "");
     let package = Regex::new(r"package ([\w.]+);").unwrap();
     let package = package.captures(&text).context("it has no package")?[1].to_owned();
-    // Names of the blocks that are open; those of a `oneof` do not count.
+    // The names of the enclosing blocks. A `oneof` adds no name.
     let mut scope: Vec<Option<String>> = Vec::new();
     let mut rest = &*text;
     while let Some(end) = rest.find(['{', '}', ';']) {
@@ -90,7 +91,7 @@ fn member(words: &[&str]) -> Option<(String, String)> {
     }
 }
 
-/// What was there `then` and is not `now`, or is something else.
+/// Lists the declarations in `then` that are missing or changed in `now`.
 pub fn gone(then: &Contracts, now: &Contracts) -> Vec<String> {
     let mut gone = Vec::new();
     for (message, members) in then {

@@ -1,6 +1,6 @@
-//! What a release offered, every later build keeps. Each folder in `tests/released` holds what one release
-//! offered, named by its commit: commands with their flags, a configuration, routes, the contracts, names of metrics and
-//! errors, and a data folder with the answers that it gave. Each broken promise is a line of a failed test.
+//! Backward compatibility with releases. Each directory in `tests/released` is named after a
+//! release's commit, and records its commands, flags, configuration, routes, contracts, metrics,
+//! error codes, and a data directory with its responses. A failing test lists each incompatibility.
 //!
 //! `AX_RECORD=COMMIT cargo test --workspace --test e2e released::record -- --ignored` adds the folder of a new release.
 
@@ -47,7 +47,7 @@ fn expect_kept(broken: &[String]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_command_and_flag_is_there() {
+async fn every_command_and_flag_still_exists() {
     let now = commands::offered().await.unwrap();
     let mut broken = Vec::new();
     for (release, folder) in releases() {
@@ -59,7 +59,7 @@ async fn every_command_and_flag_is_there() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_configuration_is_taken() {
+async fn every_released_configuration_is_accepted() {
     let mut broken = Vec::new();
     for (release, folder) in releases() {
         let config = folder.join("config.toml").display().to_string();
@@ -87,7 +87,7 @@ fn every_message_has_its_fields() {
 }
 
 #[test]
-fn every_metric_and_error_code_is_there() {
+fn every_metric_and_error_code_still_exists() {
     let now = names::documented().unwrap();
     let mut broken = Vec::new();
     for (release, folder) in releases() {

@@ -1,5 +1,5 @@
-//! Names that alerts, dashboards and scripts hold on to: metrics, and codes of errors. That the tables of `docs/` and
-//! the program agree, `tests/tidy` checks.
+//! The metric names and error codes that alerts, dashboards and scripts rely on. `tests/tidy`
+//! checks that the documentation agrees with the source.
 
 use super::releases_folder;
 use regex::Regex;

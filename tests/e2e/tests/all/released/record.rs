@@ -1,4 +1,4 @@
-//! Adding a release: what the build under test offers, and a data folder that it wrote.
+//! Records the interfaces and a data directory of a new release.
 
 use super::{answers, commands, contracts, names, releases_folder, routes};
 use anyhow::{Context as _, ensure};
@@ -8,7 +8,8 @@ use std::{fs, path::Path, process::Command, time::Duration};
 const STOPPED_WITHIN: Duration = Duration::from_secs(180);
 const SEARCHABLE_WITHIN: Duration = Duration::from_secs(180);
 
-/// Text on two branches, in four languages and three encodings; text left out; files that went and came.
+/// The files cover two branches, four languages, three encodings, skipped content, deletions and
+/// additions.
 const FIRST: [(&str, &[u8]); 7] = [
     (
         "src/lock.rs",

@@ -1,5 +1,5 @@
-//! What the drills share: a cluster with three changing repositories, one that stays as it is and is
-//! asked about all the while, and one for pushes that are waited for.
+//! The shared setup of the failure tests: a cluster with three changing repositories, a static
+//! repository that is queried continuously, and a repository for timed pushes.
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::{
@@ -10,19 +10,19 @@ use ax_e2e::{
 };
 use std::{io::Write as _, time::Duration};
 
-/// A generous deadline for everything to be quiet and equal.
+/// A generous deadline for the cluster to become consistent.
 pub const CONSISTENT_WITHIN: Duration = Duration::from_secs(180);
 
-/// Files of the repository that stays as it is; over all shards.
+/// The number of files in the static repository, across all shards.
 pub const EVERGREEN_FILES: u64 = 40;
-/// The word in each of them.
+/// A word in every file of the static repository.
 pub const EVERGREEN: &str = "evergreen_token";
 /// Files per pushed marker: enough that each of the few shards gets some.
 const MARKER_FILES: u64 = 16;
 
 /// A cluster with repositories.
 pub struct Rehearsal {
-    /// Asks about the repository that stays as it is.
+    /// Continuously queries the static repository.
     pub probe: Probe,
     /// The balancer.
     pub front: Api,
@@ -92,7 +92,7 @@ impl Rehearsal {
         &self.markers
     }
 
-    /// The changing repositories, to go on with; [`Rehearsal::keep_state`] gives them back.
+    /// Takes the state of the changing repositories. Return it with [`Rehearsal::keep_state`].
     pub fn take_state(&mut self) -> anyhow::Result<churn::State> {
         self.state.take().context("the repositories are in use")
     }
@@ -110,20 +110,20 @@ impl Rehearsal {
         Ok(())
     }
 
-    /// What an index of all repositories must hold.
+    /// Returns the documents that an index of all repositories must contain.
     pub async fn wanted(&self) -> anyhow::Result<Documents> {
         documents([&self.steady, &self.markers], self.state.as_ref()).await
     }
 
-    /// Waits until everything is quiet and equal.
+    /// Waits until the cluster is idle and matches git.
     pub async fn wait_until_consistent(&self) -> anyhow::Result<()> {
         self.cluster
             .wait_until_consistent(&self.wanted().await?, &QUERY_NODES, CONSISTENT_WITHIN)
             .await
     }
 
-    /// No process panicked, or logged what a person must act on: all that was done to it is its
-    /// everyday life.
+    /// Checks that no process panicked or logged an error, because the injected failures are
+    /// routine.
     pub fn no_alarms(&self) -> anyhow::Result<()> {
         for alarm in ["panicked", " ERROR "] {
             let lines = self.cluster.logged(alarm)?;
@@ -147,17 +147,17 @@ async fn documents(
     Ok(all)
 }
 
-/// What a kill cost.
+/// The recovery times after a kill.
 pub struct Drill {
-    /// Who was killed.
+    /// The killed process.
     pub name: &'static str,
     /// From the kill until a file pushed right after it was searchable.
     pub fresh_after: Duration,
-    /// From the kill until everything was quiet and equal.
+    /// The time from the kill until the cluster was consistent.
     pub settled_after: Duration,
 }
 
-/// Prints the times, past the capture of the test's output: they are worth seeing when all is well.
+/// Prints the times, bypassing the output capture so that they also appear when the test passes.
 pub fn print(drills: &[Drill], slowest: Duration, num_queries: u64) {
     let mut table = String::from("\nkilled                     fresh after   settled after\n");
     for drill in drills {
@@ -166,6 +166,6 @@ pub fn print(drills: &[Drill], slowest: Duration, num_queries: u64) {
     }
     table +=
         &format!("{num_queries} queries meanwhile, none failed; the slowest took {slowest:?}\n");
-    // Nobody to tell when standard output is gone.
+    // There is nowhere to report a closed standard output.
     let _ = std::io::stdout().write_all(table.as_bytes());
 }

@@ -1,4 +1,5 @@
-//! How each kind of host spells addresses, credentials, repositories and pages. `acme` is an organisation, `ann` a user.
+//! The URLs, credentials, repositories and pagination of each kind of host. `acme` is an
+//! organisation, and `ann` is a user.
 
 use super::{Repo, State, basic, reply};
 use axum::response::Response;
@@ -108,7 +109,7 @@ impl State {
             .iter()
             .filter(|it| self.has(url.path(), &query, it.1) == Some(true))
             .collect();
-        // Where the host gives a link, its cursor is one that no client can make up.
+        // Hosts that return a link use an opaque cursor, so that the client has to follow the link.
         let (cursor, size) = match self.kind {
             "bitbucket-data-center" => ("start", self.page_size),
             "gerrit" => ("S", self.page_size),

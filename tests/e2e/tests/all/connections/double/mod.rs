@@ -1,4 +1,5 @@
-//! A code host of any kind on loopback, over TLS: its API with pages, tags, limits and refusals, and git.
+//! A mock code host on loopback with TLS. It serves git, and an API with pagination, ETags, rate
+//! limits and errors.
 
 mod dialects;
 mod oauth;
@@ -33,7 +34,7 @@ use tokio::{
 };
 use tokio_util::task::AbortOnDropHandle;
 
-/// Every token of the tests begins so, and no output may have it.
+/// The prefix of every test token, which must not appear in any output.
 pub const TOKEN: &str = "canary-token";
 /// The one file of every repository has this word.
 pub const WORD: &str = "needle";
@@ -70,9 +71,9 @@ pub struct State {
     pub kind: &'static str,
     pub repos: BTreeMap<usize, Repo>,
     pub token: String,
-    /// Most entries of a page, whatever is asked for.
+    /// Maximum page size, regardless of the request.
     pub page_size: usize,
-    /// Answers to the next requests of the API; `None` for the usual one.
+    /// Scripted responses to the next API requests. `None` selects the normal response.
     pub script: VecDeque<Option<Response>>,
     /// The token is revoked after so many further requests.
     pub revoke_after: Option<usize>,
@@ -93,7 +94,7 @@ pub struct State {
     pub hooks: Vec<Value>,
     /// The public key of the GitHub App.
     pub app_key: Vec<u8>,
-    /// Git is sent to this server, once it has shown the token.
+    /// Authenticated git requests are redirected to this server.
     pub moved_to: Option<String>,
     pub account: Account,
 }
@@ -192,7 +193,7 @@ fn basic(user: &str, token: &str) -> String {
 }
 
 impl State {
-    /// `None` when git has to answer.
+    /// Returns `None` if git should handle the request.
     fn answer(
         &mut self,
         method: &Method,

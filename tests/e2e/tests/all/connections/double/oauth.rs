@@ -1,4 +1,4 @@
-//! The account `ann` at a host, and the OAuth application through which she lets us read it.
+//! The mock host's account `ann`, and its OAuth application.
 
 use super::{State, TOKEN, reply};
 use axum::response::Response;
@@ -14,16 +14,16 @@ pub struct Account {
     pub reads: BTreeSet<usize>,
     /// IDs of GitHub's internal repositories that she reads only as a member of `acme`.
     pub internal: BTreeSet<usize>,
-    /// Of the authorization that she has just agreed to.
+    /// The PKCE challenge of the latest authorisation.
     pub challenge: String,
-    /// The number of the tokens that are valid. Each refresh token works once.
+    /// The serial number of the currently valid tokens. Each refresh token works once.
     pub tokens: u32,
     /// Her requests get this status instead of an answer.
     pub fails_with: Option<u16>,
 }
 
 impl State {
-    /// `None` for a request that is neither hers nor for her tokens.
+    /// Handles the account's API and token requests, and returns `None` for any other request.
     pub(super) fn of_account(&mut self, url: &Url, given: &str, body: &[u8]) -> Option<Response> {
         if url.path()
             == if self.kind == "gitlab" { "/oauth/token" } else { "/login/oauth/access_token" }
