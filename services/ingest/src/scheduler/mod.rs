@@ -341,13 +341,14 @@ impl Scheduler {
         self.repos.insert(name.to_owned(), entry);
     }
 
-    /// Takes a repository for background work, unless it is busy or failing, or an import is running.
+    /// Takes a repository for background work, unless it is busy, failing or has a waiting push,
+/// or an import is running.
     /// It is not due until [`Self::give_back`].
     pub fn borrow(&mut self, name: &str) -> bool {
         let is_importing = self.queues[2..].iter().any(|queue| queue.running > 0);
         let is_free = |entry: &Entry| {
             let queue = &self.queues[entry.queue()];
-            !entry.running && entry.failures == 0 && queue.running < queue.limit
+            !entry.running && entry.failures == 0 && !entry.is_urgent && queue.running < queue.limit
         };
         if is_importing || !self.repos.get(name).is_some_and(is_free) {
             return false;
