@@ -42,3 +42,6 @@ pub struct ConnectionsBody {
     /// All connections, except those that are being removed.
     pub connections: Vec<ConnectionBody>,
 }
+
+/// How long a task may stay pending, and how long its result is retained.
+pub const CONNECTION_TASK_MS: i64 = 600_000;

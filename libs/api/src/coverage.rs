@@ -1,10 +1,9 @@
 //! The account of what a response covers. `partial`, `missing`, exit statuses, export names, MCP's
 //! `complete=` and all notices about incomplete results derive from the same list of gaps.
 
-use crate::search::MissingBody;
 use ax_model::Code;
 pub use ax_proto::search::GapKind;
-use ax_proto::search::Missing;
+use ax_proto::{search as pb, search::Missing};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -180,6 +179,30 @@ fn import_notice(gaps: &[&Gap]) -> Option<String> {
 /// A newer server may report a kind that this client does not know.
 fn known_or_unspecified<'de, D: Deserializer<'de>>(input: D) -> Result<GapKind, D::Error> {
     Ok(GapKind::deserialize(serde_json::Value::deserialize(input)?).unwrap_or_default())
+}
+
+/// Creates a gap that affects a whole shard.
+pub fn shard_gap(shard: u32, code: Code, reason: impl Into<String>) -> Missing {
+    Missing { shard, code: code.to_string(), reason: reason.into(), ..Missing::default() }
+}
+
+/// A shard whose results are missing, incomplete or stale.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(!default)]
+pub struct MissingBody {
+    /// Shard number.
+    pub shard: u32,
+    /// Stable error code of the cause.
+    pub code: String,
+    /// Human-readable description of the cause.
+    pub reason: String,
+}
+
+impl From<pb::Missing> for MissingBody {
+    fn from(missing: pb::Missing) -> Self {
+        Self { shard: missing.shard, code: missing.code, reason: missing.reason }
+    }
 }
 
 #[cfg(test)]

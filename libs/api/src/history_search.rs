@@ -1,6 +1,6 @@
 //! The results of a history search, and the state of a history index.
 
-use crate::search::{FileBody, LineBody};
+use crate::line::LineBody;
 use ax_common::plural;
 use ax_model::HistoryDepth;
 use ax_proto::{cluster::HistoryProgress, search as pb};
@@ -120,25 +120,6 @@ impl CommitMatchBody {
     }
 }
 
-impl FileBody {
-    /// For a commit, describes the matching lines or files that are not listed.
-    pub fn omitted_changes(&self) -> Option<String> {
-        let found = self.history.as_ref()?;
-        let num_files = found.num_files.saturating_sub(found.files.len() as u64);
-        match self.num_matched_lines.saturating_sub(found.num_listed()) {
-            num_lines @ 1.. if found.num_listed() > 0 => Some(plural(num_lines, "more line")),
-            _ => (num_files > 0).then(|| plural(num_files, "more file")),
-        }
-    }
-}
-
-impl From<pb::Line> for LineBody {
-    fn from(line: pb::Line) -> Self {
-        let ranges = line.ranges.iter().map(|span| (span.start, span.end)).collect();
-        Self { number: line.number, text: line.text, ranges, cut: line.cut }
-    }
-}
-
 impl From<pb::CommitMatch> for CommitMatchBody {
     fn from(found: pb::CommitMatch) -> Self {
         let line = |it: pb::ChangedLine| ChangedLineBody {
@@ -193,7 +174,7 @@ impl HistoryIndexBody {
         }
         let commits = plural(self.num_incomplete, "commit");
         (self.num_incomplete > 0).then(|| {
-            format!("the history index lacks oversized or unreadable changes in {commits}")
+            format!("the history index lacks oversized or unreadable changes in {commits}, or late changes to a purged path")
         })
     }
 }

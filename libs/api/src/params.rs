@@ -1,7 +1,7 @@
 //! Strict parsing of query parameters. An unknown name or an out-of-range value is an error that
 //! names the parameter, because a silently ignored typo such as `limt=10` is hard to debug.
 
-use ax_model::{Code, CodedError};
+use ax_model::{Code, CodedError, RepoName};
 use percent_encoding::percent_decode;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -135,6 +135,12 @@ pub fn encode(text: &str) -> String {
     const RESERVED: &AsciiSet =
         &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
     utf8_percent_encode(text, RESERVED).to_string()
+}
+
+/// Parses a repository name from a request parameter.
+pub fn parse_repo_name(name: &str) -> Result<RepoName, CodedError> {
+    RepoName::new(name)
+        .map_err(|error| CodedError::new(Code::BadRequest, error.to_string()).in_field("repo"))
 }
 
 #[cfg(test)]

@@ -1,8 +1,12 @@
 //! The JSON types of search responses, as documented in `docs/reference/api-routes.md`. The CLI prints the same
 //! format.
 
-use crate::coverage::Coverage;
-use crate::explain::{ShardPlanBody, SignalBody};
+use crate::{
+    coverage::Coverage,
+    explain::{ShardPlanBody, SignalBody},
+};
+pub use crate::{coverage::MissingBody, line::LineBody};
+use ax_common::plural;
 use ax_proto::search as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -94,22 +98,6 @@ pub struct GroupedFileBody {
     pub num_matched_lines: u64,
 }
 
-/// A matched line or a context line.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-#[schemars(!default)]
-pub struct LineBody {
-    /// Line number, starting at 1.
-    pub number: u64,
-    /// Text of the line, without the line ending.
-    pub text: String,
-    /// Matches in `text`, as `[start, end)` byte offsets. Empty for a context line.
-    pub ranges: Vec<(u32, u32)>,
-    /// Whether `text` was truncated because the line is very long.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub cut: bool,
-}
-
 /// The summary of a search response.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
@@ -177,19 +165,6 @@ pub struct GroupBody {
     pub num_files: u64,
     /// Number of matched lines in those files.
     pub num_lines: u64,
-}
-
-/// A shard whose results are missing, incomplete or stale.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-#[schemars(!default)]
-pub struct MissingBody {
-    /// Shard number.
-    pub shard: u32,
-    /// Stable error code of the cause.
-    pub code: String,
-    /// Human-readable description of the cause.
-    pub reason: String,
 }
 
 /// A repository whose recent pushes may be missing from the index.
@@ -265,12 +240,6 @@ impl From<pb::StaleSource> for StaleBody {
     }
 }
 
-impl From<pb::Missing> for MissingBody {
-    fn from(missing: pb::Missing) -> Self {
-        Self { shard: missing.shard, code: missing.code, reason: missing.reason }
-    }
-}
-
 impl From<pb::ShardAnswer> for ShardBody {
     fn from(answer: pb::ShardAnswer) -> Self {
         Self {
@@ -280,6 +249,18 @@ impl From<pb::ShardAnswer> for ShardBody {
             epoch: answer.epoch,
             node: answer.node,
             cached: answer.cached,
+        }
+    }
+}
+
+impl FileBody {
+    /// For a commit, describes the matching lines or files that are not listed.
+    pub fn omitted_changes(&self) -> Option<String> {
+        let found = self.history.as_ref()?;
+        let num_files = found.num_files.saturating_sub(found.files.len() as u64);
+        match self.num_matched_lines.saturating_sub(found.num_listed()) {
+            num_lines @ 1.. if found.num_listed() > 0 => Some(plural(num_lines, "more line")),
+            _ => (num_files > 0).then(|| plural(num_files, "more file")),
         }
     }
 }

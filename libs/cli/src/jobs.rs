@@ -2,8 +2,8 @@
 
 use ax_api::endpoints::{GET_JOB, SUBMIT_JOB};
 use ax_client::{ApiError, Client, Refusal};
-use ax_cluster::jobs::{Failure, Outcome, job::Task};
 use ax_model::Code;
+use ax_proto::jobs::{Failure, Outcome, job::Task};
 use ax_terminal::out::{line, visible};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use serde_json::json;

@@ -2,8 +2,8 @@
 
 use crate::{ServerArgs, jobs};
 use ax_client::{ApiError, Client};
-use ax_cluster::jobs::{Outcome, Purge, PurgeReport, job::Task};
 use ax_model::{Code, CodedError};
+use ax_proto::jobs::{Outcome, Purge, PurgeReport, job::Task};
 use ax_terminal::{
     out::{line, visible},
     table::{self, Align},
@@ -52,7 +52,7 @@ pub async fn run(args: PurgeArgs) -> Result<ExitCode, ApiError> {
     let PurgeArgs { repository, path, blob, all, dry_run, keep_snapshots, .. } = args;
     let wanted =
         Purge { repository, everything: all, paths: path, blobs: blob, dry_run, keep_snapshots };
-    let wanted = ax_cluster::normalize_purge(&wanted)?;
+    let wanted = ax_api::purge::normalize_purge(&wanted)?;
     let api = Client::new(&args.server.server)?;
     if !dry_run && !args.yes {
         confirm(&wanted)?;

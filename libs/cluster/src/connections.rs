@@ -5,14 +5,13 @@ use crate::{
     Cluster, Member, Record, Role, level,
     replication::{Replicated, next_number},
 };
+use ax_api::connections::CONNECTION_TASK_MS;
 use ax_coordination::Expect;
 use ax_model::{Code, CodedError, now_ms};
 use ax_proto::connections::{
     Connection, ConnectionEvents, ConnectionRequest, ConnectionState, ConnectionTask,
 };
 
-/// How long a task may stay pending, and how long its result is retained.
-pub const CONNECTION_TASK_MS: i64 = 600_000;
 /// Maximum number of tasks in the coordination store.
 const MAX_TASKS: usize = 32;
 

@@ -18,14 +18,13 @@ mod level;
 mod lock;
 mod membership;
 pub mod monitors;
-mod purge;
 mod record;
 pub mod replication;
 mod submit;
 mod table;
 
 pub use cluster::{Cluster, ClusterError, PutOutcome, Stored};
-pub use connections::CONNECTION_TASK_MS;
+
 pub use drain::confirms_drains;
 pub use facts_proto::{facts_from_proto, facts_to_proto, registered_facts};
 pub use generation_watch::GenerationWatch;
@@ -34,7 +33,7 @@ pub use journal::Cursor;
 pub use level::{LEVEL, PLUGINS as PLUGINS_LEVEL};
 pub use lock::Lock;
 pub use membership::Membership;
-pub use purge::{MAX_PURGED, is_within, normalize_purge, purged_blobs};
+
 pub use record::{ELECTION_KEY, Record, SCHEDULED_JOB, role_name, shard_key};
 pub use table::{Rows, Table};
 

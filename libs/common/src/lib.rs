@@ -4,6 +4,7 @@
 mod backoff;
 pub mod dates;
 mod duration;
+pub mod git;
 mod quantity;
 pub mod sse;
 pub mod time;

@@ -1,6 +1,6 @@
 //! Lists the files that differ between two commits.
 
-use crate::{Graph, HistoryError, graph::Result, renames};
+use crate::{Graph, HistoryError, graph::Result};
 use gix::{
     ObjectId,
     bstr::BString,
@@ -36,33 +36,6 @@ impl Change {
     pub fn path(&self) -> &[u8] {
         self.new.as_ref().or(self.old.as_ref()).map_or(&[], |entry| entry.path.as_slice())
     }
-}
-
-/// Compares two commits, detects renames, and sorts the changes by path. Without `old`, every file
-/// is added. A non-empty `path` selects a file or directory, on either side of a rename.
-pub fn changes(
-    graph: &Graph<'_>,
-    old: Option<ObjectId>,
-    new: ObjectId,
-    path: &[u8],
-) -> Result<Vec<Change>> {
-    let (old, new) =
-        (old.map(|id| graph.node(id)).transpose()?.map(|it| it.tree), graph.node(new)?.tree);
-    let file = |tree| -> Result<Option<Entry>> {
-        let found = graph.entry(tree, path)?.filter(|(mode, _)| mode.is_blob());
-        Ok(found.map(|(mode, id)| Entry { path: path.into(), mode, id }))
-    };
-    // A file that exists on both sides was not renamed, so the other files do not matter.
-    if let (Some(old @ Some(_)), new @ Some(_)) = (old.map(file).transpose()?, file(new)?) {
-        return Ok(if old == new { Vec::new() } else { vec![Change { old, new }] });
-    }
-    let is_selected = |entry: &Entry| {
-        let rest = entry.path.strip_prefix(path);
-        path.is_empty() || rest.is_some_and(|rest| matches!(rest, [] | [b'/', ..]))
-    };
-    let mut changes = renames::pair(graph, compare_trees(graph, old, new)?)?;
-    changes.retain(|change| change.old.iter().chain(&change.new).any(is_selected));
-    Ok(changes)
 }
 
 /// Compares two trees, without rename detection. The changes are sorted by path.

@@ -25,7 +25,7 @@ pub use branch_moves::{Head, MovedCommit, moved_commits, newest_commits};
 pub use changed_lines::{
     changed_converted_lines, changed_lines, changed_lines_in_time, merge_lines,
 };
-pub use changes::{Change, Entry, changes, compare_trees};
+pub use changes::{Change, Entry, compare_trees};
 pub use commits::{Describer, subject};
 pub use delta_cache::add_delta_cache;
 pub use divergence::{Divergence, divergence};
@@ -33,5 +33,6 @@ pub use graph::{Graph, HistoryError};
 pub use hunks::{added_lines, hunks};
 pub use log::{LogCursor, log};
 pub use merge_changes::{OtherVersions, compared_commits, own_changes};
+pub use renames::changes;
 pub use timeline::Timeline;
 pub use totals::{Counter, Totals, totals};

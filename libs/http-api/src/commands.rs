@@ -96,7 +96,11 @@ fn searcher(root: Root, slot: Slot) -> Searcher {
         // `timeout:` and `count:` in the query override the options, so enforce both limits here
         // too.
         let searching = async {
-            tokio::time::timeout_at(deadline.into(), root.search_auxiliary(query, options)).await
+            tokio::time::timeout_at(
+                deadline.into(),
+                ax_search::search::Searcher::new(&root).search_auxiliary(query, options),
+            )
+            .await
         };
         let late = |_| Err(CodedError::new(Code::QueryDeadline, "the search timed out"));
         let answer = runtime.block_on(searching).unwrap_or_else(late).map_err(|fault| {

@@ -1,16 +1,15 @@
 //! `/api/v1/file`: returns the contents of a file.
 
-use crate::{
-    CallerContext, error::HttpError, history::RepoHistory, reply::Negotiated, trace::RequestId,
-};
+use crate::{CallerContext, error::HttpError, reply::Negotiated, trace::RequestId};
 use ax_api::{
-    params::Params,
+    params::{Params, parse_repo_name},
     repos::FileTextBody,
     search::{ShardBody, StaleBody},
 };
 use ax_model::{Code, CodedError, RepoName};
 use ax_proto::search::{GapKind, Missing};
-use ax_search::root::FoundFile;
+use ax_revisions::RepoHistory;
+use ax_search::root::{FoundFile, index_state::IndexState};
 use axum::{
     Extension,
     extract::RawQuery,
@@ -32,7 +31,7 @@ pub(super) async fn file(
     let path = params.required("path")?;
     let file = match params.text("rev") {
         "" => state.root.file(&repo, path, params.text("branch"), &request_id.0).await?,
-        rev => RepoHistory::open(&state, repo.as_str()).await?.file(rev, path).await?,
+        rev => RepoHistory::open(&state.root, repo.as_str()).await?.file(rev, path).await?,
     };
     if params.switch("raw")? {
         return raw_text(file).map(Negotiated::Other);
@@ -49,17 +48,14 @@ pub(super) async fn file(
             ..gap
         }]);
     }
-    let stale = state.root.repo_stale_sources(repo.as_str()).into_iter().map(StaleBody::from);
+    let stale = IndexState::new(&state.root)
+        .repo_stale_sources(repo.as_str())
+        .into_iter()
+        .map(StaleBody::from);
     Ok(Negotiated::Json(FileTextBody {
         coverage: state.root.coverage(),
         ..file_text_body(&repo, path, file, stale.collect())
     }))
-}
-
-/// Parses a repository name from a request parameter.
-pub fn parse_repo_name(name: &str) -> Result<RepoName, CodedError> {
-    RepoName::new(name)
-        .map_err(|error| CodedError::new(Code::BadRequest, error.to_string()).in_field("repo"))
 }
 
 fn raw_text(file: FoundFile) -> Result<Response, HttpError> {

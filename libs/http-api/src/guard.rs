@@ -60,16 +60,11 @@ impl CallerContext {
 
     /// Returns a context with the same permissions and its own gaps.
     pub fn detached(&self) -> Self {
-        Self {
-            state: HttpState { root: self.root.detached(), ..self.state.clone() },
-            caller: self.caller.clone(),
-        }
+        self.with_root(self.root.detached())
     }
 
-    /// Hides the repositories that must not be sent to a model.
-    pub(super) async fn for_models(mut self) -> Result<Self, CodedError> {
-        self.state.root = self.root.for_models().await?;
-        Ok(self)
+    pub(super) fn with_root(&self, root: ax_search::root::Root) -> Self {
+        Self { state: HttpState { root, ..self.state.clone() }, caller: self.caller.clone() }
     }
 
     /// Marks a request that this process has created as coming from the same caller.

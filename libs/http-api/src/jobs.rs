@@ -21,7 +21,7 @@ pub(super) async fn submit(
     ax_snapshots::check_task(&task)?;
     if let Task::Purge(purge) = &mut task {
         state.caller.require(Scope::Admin)?;
-        *purge = ax_cluster::normalize_purge(purge)?;
+        *purge = ax_api::purge::normalize_purge(purge)?;
     }
     let details = json!(task);
     let job = require_cluster(&state)?.submit(task).await?;

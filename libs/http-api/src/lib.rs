@@ -64,7 +64,7 @@ pub use serve::{Shutdown, Timeouts, serve};
 
 pub use csrf::{check_form, refuse_other_sites};
 pub use error::retry_after;
-pub use file::parse_repo_name;
+
 pub use guard::{CallerContext, NotServed};
 pub use monitors::saved::saved_searches;
 pub use navigate::{parse_navigate_options, parse_position, symbol_question};
@@ -79,10 +79,8 @@ pub use trace::RequestId;
 use crate::{admin::Admin, readiness::Readiness, status_report::Status, storage::StorageMeter};
 use ax_access::Scope;
 use ax_auth::{AdminToken, Gate};
-use ax_search::scip::ScipIndex;
-use ax_search::{
-    cluster_view::ClusterView, navigation::Navigator, response_budget::Reader, root::Root,
-};
+use ax_navigation::{Navigator, Resolvers, scip::ScipIndex};
+use ax_search::{cluster_view::ClusterView, response_budget::Reader, root::Root};
 use ax_store::{Snapshots, Store};
 use axum::{
     Router,
@@ -117,6 +115,8 @@ pub struct HttpState {
     pub store: Arc<(Store, Snapshots)>,
     /// The uploaded SCIP indexes.
     pub scip: Arc<ScipIndex>,
+    /// The threads and the cache that resolve names.
+    pub resolvers: Arc<Resolvers>,
     /// The targets that monitors may use.
     pub monitors: Arc<ax_monitors::MonitorSettings>,
     /// Applies changes to the cluster. If `None`, changes are rejected.
@@ -134,7 +134,7 @@ pub struct HttpState {
 impl HttpState {
     /// Returns the entry point for code navigation. It has the same permissions as `root`.
     pub fn navigator(&self) -> Navigator {
-        Navigator::new(self.root.clone()).with_precise(self.scip.clone())
+        Navigator::new(self.root.clone(), self.resolvers.clone()).with_precise(self.scip.clone())
     }
 }
 

@@ -2,7 +2,7 @@
 //! takes one store request per shard.
 
 use ax_model::{Code, CodedError, ShardId};
-use ax_search::shards::Shards;
+use ax_shard_cache::shards::Shards;
 use ax_store::{Quarantined, ShardStore, StoreError};
 use futures::{StreamExt, stream};
 use std::{

@@ -1,7 +1,8 @@
 //! Tracks whether this node is ready for requests.
 
 use ax_model::{Code, CodedError};
-use ax_search::{peers::Peers, shards::Shards};
+use ax_search::peers::Peers;
+use ax_shard_cache::shards::Shards;
 use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering},

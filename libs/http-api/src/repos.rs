@@ -5,14 +5,13 @@ use crate::{
     admin::{NewRepository, PathChanges},
     coordination::require_admin,
     error::HttpError,
-    file::parse_repo_name,
     reply::Reply,
     request_body::read_request_body,
 };
 use ax_access::{Globs, Scope};
-use ax_api::history_search::HistoryIndexBody;
 use ax_api::{
-    params::Params,
+    history_search::HistoryIndexBody,
+    params::{Params, parse_repo_name},
     repos::{
         BranchBody, ExcludedCountBody, ExcludedPathBody, KnownRepository, ListBody, RegisterBody,
         SkippedBody, SkippedFileBody,

@@ -1,15 +1,16 @@
 //! `/api/v1/scip/uploads`: accepts, lists and removes SCIP indexes.
 
 use crate::{
-    CallerContext, HttpError, PathParams, coordination::require_cluster, parse_repo_name,
-    path_params::path_param, reply::Reply,
+    CallerContext, HttpError, PathParams, coordination::require_cluster, path_params::path_param,
+    reply::Reply,
 };
 use ax_api::{
-    params::Params,
+    params::{Params, parse_repo_name},
+    purge::purged_blobs,
     scip::{ScipUploadBody, ScipUploadsBody},
 };
 use ax_auth::Audited;
-use ax_cluster::{PurgedContent, Registration, purged_blobs};
+use ax_cluster::{PurgedContent, Registration};
 use ax_model::{Code, CodedError, RepoName};
 use ax_proto::scip::Upload;
 use ax_search::root::{Root, unknown_repository};

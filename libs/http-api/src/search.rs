@@ -7,6 +7,7 @@ use ax_proto::search::{SearchEvent, SearchOptions, SearchRequest, search_event};
 use ax_search::{
     json::{encode_file, encode_response, grouped_body},
     response_budget::Reader,
+    search::Searcher,
 };
 use ax_telemetry::blocking;
 use axum::{
@@ -48,7 +49,7 @@ pub(super) async fn search(
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
     let (request, is_grouped) =
         (parse_search_request(&params, request_id)?, params.switch("group")?);
-    let answer = state.root.search(packed(request)).await?;
+    let answer = Searcher::new(&state.root).search(packed(request)).await?;
     if is_grouped {
         let response = blocking(move || Json(grouped_body(answer)).into_response()).await;
         return Ok(response.map_err(CodedError::from)?);
@@ -70,7 +71,7 @@ pub(super) async fn search_stream(
         .and_then(|params| parse_search_request(&params, request_id));
     let reader = reader.map(|Extension(reader)| reader).unwrap_or_default();
     let started = match request {
-        Ok(request) => state.root.search_stream(packed(request), reader).await,
+        Ok(request) => Searcher::new(&state.root).search_stream(packed(request), reader).await,
         Err(fault) => Err(fault),
     };
     let events = match started {

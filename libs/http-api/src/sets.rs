@@ -11,6 +11,7 @@ use ax_cluster::replication::next_number;
 use ax_model::{Code, CodedError};
 use ax_proto::access::RepositorySet;
 use ax_query::{Matcher, is_set_name};
+use ax_search::root::sets::Sets;
 use axum::{Json, extract::Request};
 use serde_json::json;
 use std::time::Duration;
@@ -23,7 +24,7 @@ const SEEN_WITHIN: Duration = Duration::from_secs(5);
 
 pub(super) async fn list(call: CallerContext) -> Result<Json<SetsBody>, HttpError> {
     let call = call.with_managed_repos().await?;
-    let sets = call.root.sets().await?;
+    let sets = Sets::new(&call.root).sets().await?;
     Ok(Json(SetsBody { sets: sets.into_iter().map(|set| shown(&call, set)).collect() }))
 }
 
@@ -32,7 +33,8 @@ pub(super) async fn show(
     path: PathParams,
 ) -> Result<Json<SetDetails>, HttpError> {
     let (name, call) = (name_in(&path)?, call.with_managed_repos().await?);
-    let (set, members) = call.root.set_with_members(&name).await?.ok_or_else(not_found)?;
+    let (set, members) =
+        Sets::new(&call.root).set_with_members(&name).await?.ok_or_else(not_found)?;
     Ok(Json(SetDetails { set: shown(&call, set), members }))
 }
 

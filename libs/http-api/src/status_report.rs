@@ -10,7 +10,8 @@ use ax_api::status::{
 };
 use ax_cluster::{ELECTION_KEY, SCHEDULED_JOB, role_name, shard_key};
 use ax_model::{Code, CodedError, Offset, ShardId};
-use ax_search::{cluster_view::ClusterView, peers::Peers, root::Root, shards::Shards};
+use ax_search::{cluster_view::ClusterView, peers::Peers, root::Root};
+use ax_shard_cache::shards::Shards;
 use ax_store::Quarantined;
 use std::{sync::Arc, time::Duration};
 

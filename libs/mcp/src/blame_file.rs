@@ -6,8 +6,9 @@ use crate::{
     scope::{Scope, from_root},
 };
 use ax_api::history::BlameRangeBody;
-use ax_http_api::{HttpState, history::RepoHistory};
+use ax_http_api::HttpState;
 use ax_model::CodedError;
+use ax_revisions::RepoHistory;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -39,7 +40,7 @@ pub(super) struct Arguments {
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (cursor, path) = (Cursor::read(&args.cursor, &state.root)?, from_root(&args.path));
     let history =
-        RepoHistory::open(state, &Scope::single(state, &args.repo, "").await?.repo).await?;
+        RepoHistory::open(&state.root, &Scope::single(state, &args.repo, "").await?.repo).await?;
     let blame = history.blame(&args.rev, &path).await?;
     let end_line = if args.end_line == 0 { u64::MAX } else { args.end_line };
     let entry = |range: &BlameRangeBody| {

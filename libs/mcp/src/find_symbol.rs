@@ -8,10 +8,14 @@ use ax_api::navigate::Certainty;
 use ax_engine::{NameClass, Origin, Symbol};
 use ax_http_api::HttpState;
 use ax_model::{Code, CodedError};
+use ax_navigation::{ReferenceFile, ReferenceFilter, References};
 use ax_query::{Atom, CaseMode, Expr, Pattern, Query};
 use ax_search::{
-    navigation::{ReferenceFile, ReferenceFilter, References},
-    root::{NameSearch, NavigateOptions, Root, describe_stale},
+    lookups::{Lookups, NameSearch, NavigateOptions},
+    root::{
+        Root,
+        index_state::{IndexState, describe_stale},
+    },
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -82,7 +86,9 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         ));
     }
     if answer.entries.is_empty() && root.coverage().complete {
-        answer.notes.extend(root.about_pushes(&query, &version).map(|advice| advice.text));
+        answer
+            .notes
+            .extend(IndexState::new(root).about_pushes(&query, &version).map(|advice| advice.text));
         answer.notes.extend(why_nothing(root, &filters).await);
         answer.notes.push(match args.references {
             true => "No code contains this exact identifier (case-sensitive). Use search_code to \
@@ -105,7 +111,7 @@ async fn definitions(
     container: Option<&str>,
     options: &NavigateOptions,
 ) -> Result<(Answer, String), CodedError> {
-    let answer = root.symbols(search.question, &Origin::default(), options).await?;
+    let answer = Lookups::new(root).symbols(search.question, &Origin::default(), options).await?;
     let (mut found, mut more, mut notes) = (answer.found, answer.summary.more, Vec::new());
     match found.iter().position(|it| it.class != NameClass::Exact) {
         Some(0) => notes.push("No exact match; showing symbols that contain this name.".to_owned()),

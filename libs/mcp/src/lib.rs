@@ -21,7 +21,7 @@ mod search_code;
 mod search_history;
 
 use ax_access::Scope;
-pub use ax_http_api::ask::ToolFuture;
+pub use ax_ask::ToolFuture;
 use ax_http_api::{CallerContext, HttpState, ask::Toolbox, require_scope};
 use ax_llm::ToolSpec;
 use ax_model::{Code, CodedError};

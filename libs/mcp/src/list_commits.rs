@@ -5,8 +5,9 @@ use crate::{
     scope::{Scope, from_root},
 };
 use ax_api::history::CommitBody;
-use ax_http_api::{HttpState, history::RepoHistory};
+use ax_http_api::HttpState;
 use ax_model::CodedError;
+use ax_revisions::RepoHistory;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -33,7 +34,7 @@ pub(super) struct Arguments {
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (cursor, path) = (Cursor::read(&args.cursor, &state.root)?, from_root(&args.path));
     let history =
-        RepoHistory::open(state, &Scope::single(state, &args.repo, "").await?.repo).await?;
+        RepoHistory::open(&state.root, &Scope::single(state, &args.repo, "").await?.repo).await?;
     let (skipped, page) = cursor.position_in_page();
     // A commit ID is also a cursor, which a push cannot change.
     let page = if page.is_empty() { &history.resolve(&args.rev).await? } else { page };

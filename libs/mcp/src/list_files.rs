@@ -7,7 +7,7 @@ use crate::{
 use ax_http_api::HttpState;
 use ax_model::CodedError;
 use ax_proto::search::PathQuestion;
-use ax_search::root::describe_stale;
+use ax_search::{lookups::Lookups, root::index_state::describe_stale};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -46,7 +46,8 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     let folder = format!("{}/", from_root(&args.path)).trim_start_matches('/').to_owned();
     let glob = args.glob.trim().to_owned();
     let all = PathQuestion { repo, branch, folder, limit: u32::MAX, ..Default::default() };
-    let listed = state.root.paths(PathQuestion { glob, after, ..all.clone() }).await?;
+    let listed =
+        Lookups::new(&state.root).paths(PathQuestion { glob, after, ..all.clone() }).await?;
     let (paths, summary) = (listed.found, listed.summary);
     let mut answer = Answer {
         totals: counted((before + paths.len()) as u64, "path", !summary.more && !summary.partial),
@@ -58,7 +59,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         ..Answer::default()
     };
     if paths.is_empty() && before == 0 && !summary.partial {
-        answer.notes.push(match state.root.paths(all).await?.found.is_empty() {
+        answer.notes.push(match Lookups::new(&state.root).paths(all).await?.found.is_empty() {
             true => {
                 "There is no such directory. Omit `path` to list the root, or use read_file to \
                  read a file."

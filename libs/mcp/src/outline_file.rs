@@ -8,7 +8,7 @@ use crate::{
 use ax_api::navigate::OutlineSymbolBody;
 use ax_http_api::HttpState;
 use ax_model::CodedError;
-use ax_search::root::NavigateOptions;
+use ax_search::lookups::NavigateOptions;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -5,11 +5,9 @@ use crate::{
     scope::{Scope, from_root},
 };
 use ax_api::patch;
-use ax_http_api::{
-    HttpState,
-    history::{DiffQuery, RepoHistory},
-};
+use ax_http_api::HttpState;
 use ax_model::CodedError;
+use ax_revisions::{DiffQuery, RepoHistory};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -39,7 +37,7 @@ pub(super) struct Arguments {
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (cursor, path) = (Cursor::read(&args.cursor, &state.root)?, from_root(&args.path));
     let history =
-        RepoHistory::open(state, &Scope::single(state, &args.repo, "").await?.repo).await?;
+        RepoHistory::open(&state.root, &Scope::single(state, &args.repo, "").await?.repo).await?;
     let (skipped, page) = cursor.position_in_page();
     let (rev, base) = (&args.rev, &args.base);
     let page = if page.is_empty() { &history.first_diff_page(base, rev).await? } else { page };

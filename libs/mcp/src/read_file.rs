@@ -4,10 +4,15 @@ use crate::{
     answer::{Answer, Cursor, Entry, counted, max_bytes},
     scope::{Scope, from_root},
 };
-use ax_http_api::{HttpState, history::RepoHistory, parse_repo_name};
+use ax_api::params::parse_repo_name;
+use ax_http_api::HttpState;
 use ax_model::{Code, CodedError};
 use ax_proto::search::PathQuestion;
-use ax_search::root::Root;
+use ax_revisions::RepoHistory;
+use ax_search::{
+    lookups::Lookups,
+    root::{Root, index_state::IndexState},
+};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -48,7 +53,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     let file = if args.rev.is_empty() {
         state.root.file(&parse_repo_name(&scope.repo)?, &path, &scope.branch, "").await
     } else {
-        RepoHistory::open(state, &scope.repo).await?.file(&args.rev, &path).await
+        RepoHistory::open(&state.root, &scope.repo).await?.file(&args.rev, &path).await
     };
     let file = match file {
         Err(fault) if fault.code == Code::UnknownFile => {
@@ -85,7 +90,9 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         rev => format!(" at {rev:.80}"),
     };
     let asked = if end < total { format!(", requested up to line {end}") } else { String::new() };
-    let stale = ax_search::root::describe_stale(&state.root.repo_stale_sources(&scope.repo));
+    let stale = ax_search::root::index_state::describe_stale(
+        &IndexState::new(&state.root).repo_stale_sources(&scope.repo),
+    );
     let answer = Answer {
         totals: format!("{}{on}{asked}", counted(total as u64, "line", true)),
         unit: "lines",
@@ -105,8 +112,9 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
 /// Returns a hint that suggests files with a similar name.
 async fn near(root: &Root, Scope { repo, branch }: Scope, path: &str) -> String {
     let letters = path.rsplit('/').next().unwrap_or_default().to_owned();
-    let found =
-        root.paths(PathQuestion { repo, branch, letters, limit: 3, ..Default::default() }).await;
+    let found = Lookups::new(root)
+        .paths(PathQuestion { repo, branch, letters, limit: 3, ..Default::default() })
+        .await;
     let near: String =
         found.iter().flat_map(|it| &it.found).map(|it| format!("{}? ", it.path)).collect();
     format!("{near}use list_files to see the contents of a directory")

@@ -7,11 +7,9 @@ use crate::{
 };
 use ax_http_api::HttpState;
 use ax_model::{Code, CodedError};
+use ax_navigation::{Definition, Definitions, Navigator, ReferenceFilter};
 use ax_proto::search::PlaceQuestion;
-use ax_search::{
-    navigation::{Definition, Definitions, Navigator, ReferenceFilter},
-    root::{NavigateOptions, describe_stale},
-};
+use ax_search::{lookups::NavigateOptions, root::index_state::describe_stale};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

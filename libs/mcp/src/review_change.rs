@@ -28,7 +28,8 @@ pub(super) struct Arguments {
 
 pub(super) async fn run(call: &CallerContext, args: Arguments) -> Result<String, CodedError> {
     let cursor = Cursor::read(&args.cursor, &call.root)?;
-    let report = review(call, [&args.repo, &args.base, &args.rev]).await?;
+    let time = std::time::Duration::from_secs(30).min(call.root.limits().max_timeout);
+    let report = review(call, [&args.repo, &args.base, &args.rev], time).await?.body;
     let text = report.to_text();
     let answer = Answer {
         totals: counted(report.num_files, "changed file", true),

@@ -5,7 +5,10 @@ use ax_http_api::HttpState;
 use ax_model::{Code, CodedError, RepoName};
 use ax_proto::search::{PlaceQuestion, Repository, SearchOptions};
 use ax_query::{Atom, Expr, Matcher, Query};
-use ax_search::root::Root;
+use ax_search::{
+    root::{Root, index_state::IndexState},
+    search::Searcher,
+};
 
 /// Maximum number of names listed in a message.
 const NAMED: usize = 5;
@@ -118,7 +121,7 @@ pub(super) async fn why_nothing(root: &Root, filters: &[(&'static str, Atom)]) -
         let mut query =
             Query::of(all.or_else(|| Matcher::head().map(Atom::Branch).map(Expr::Atom))?);
         query.shape.sort = ax_query::Sort::Size;
-        let found = root
+        let found = Searcher::new(root)
             .search_auxiliary(query, SearchOptions { limit: 50, ..Default::default() })
             .await
             .ok()?;
@@ -173,7 +176,7 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, CodedEr
     {
         return Ok(found);
     }
-    state.root.require_imported(name).await?;
+    IndexState::new(&state.root).require_imported(name).await?;
     let end =
         name.rsplit("://").next().unwrap_or(name).trim_start_matches("git@").replace(':', "/");
     let end = format!("/{}", end.trim_end_matches('/').trim_end_matches(".git").to_lowercase());

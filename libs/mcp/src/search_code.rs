@@ -8,7 +8,7 @@ use ax_http_api::HttpState;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{FileMatch, Line, SearchOptions, SearchRequest, Summary};
 use ax_query::{Atom, CaseMode, Expr, Field, Pattern, Query};
-use ax_search::{excerpt, query_parsing, root::Root};
+use ax_search::{excerpt, query_parsing, root::Root, search::Searcher};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -104,7 +104,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         SearchOptions { context_lines, max_lines_per_file: ALL_LINES, ..Default::default() };
     let request =
         SearchRequest { query: query.clone(), options: Some(options), ..Default::default() };
-    let (files, summary) = root.first_files(request, cursor.before + limit).await?;
+    let (files, summary) = Searcher::new(root).first_files(request, cursor.before + limit).await?;
     let mut answer = Answer {
         totals: totals(root, &query, &summary, args.mode != Mode::Keyword && query_mode.is_none())
             .await,
@@ -137,7 +137,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     if files.len() == 1 && !summary.more && !files[0].lines.is_empty() {
         let options =
             SearchOptions { max_lines_per_file: root.limits().max_lines_per_file, ..options };
-        let whole = root.search_auxiliary(&query, options).await?.files;
+        let whole = Searcher::new(root).search_auxiliary(&query, options).await?.files;
         list_lines(&mut answer, &scope, whole.first().unwrap_or(&files[0]));
         return Ok(answer.ranked(&state.root, &cursor, usize::MAX, args.max_tokens));
     }
@@ -212,7 +212,11 @@ async fn totals(root: &Root, query: &str, found: &Summary, may_count: bool) -> S
     if found.more && may_count {
         let options =
             SearchOptions { count_only: true, timeout_ms: COUNT_MS, ..Default::default() };
-        all = root.detached().search_auxiliary(query, options).await.ok().and_then(|it| it.summary);
+        all = Searcher::new(&root.detached())
+            .search_auxiliary(query, options)
+            .await
+            .ok()
+            .and_then(|it| it.summary);
     }
     let all = all.as_ref().filter(|all| all.num_files >= found.num_files).unwrap_or(found);
     let is_all = !all.more && !all.partial;

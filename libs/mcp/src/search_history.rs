@@ -5,7 +5,8 @@ use ax_api::search::FileBody;
 use ax_http_api::HttpState;
 use ax_model::CodedError;
 use ax_proto::search::{SearchOptions, SearchRequest};
-use ax_search::json::file_body;
+use ax_revisions::MonitorQueries;
+use ax_search::{json::file_body, search::Searcher};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -32,10 +33,11 @@ pub(super) struct Arguments {
 
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (cursor, limit) = (Cursor::read(&args.cursor, &state.root)?, limit_or(args.limit, 20));
-    let (query, _) = state.root.history_query(&args.query).await?;
+    let (query, _) = MonitorQueries::new(&state.root).history_query(&args.query).await?;
     let options = SearchOptions { max_lines_per_file: LINES_PER_COMMIT, ..Default::default() };
     let request = SearchRequest { query, options: Some(options), ..Default::default() };
-    let (commits, summary) = state.root.first_files(request, cursor.before + limit).await?;
+    let (commits, summary) =
+        Searcher::new(&state.root).first_files(request, cursor.before + limit).await?;
     let groups = summary
         .groups
         .iter()

@@ -37,7 +37,7 @@ pub(super) async fn submit(
         let asked = parse(&Params::lenient(Some(&String::from_utf8_lossy(
             &read_request_body(request).await?,
         )))?)?;
-        let answer = ask::answer(call.clone(), asked.clone(), id).await?;
+        let answer = call.assistant(id).answer(asked.clone()).await?;
         Ok(if streams {
             ask::event_stream(answer)
         } else {

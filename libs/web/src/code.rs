@@ -1,9 +1,6 @@
 //! Renders lines of code with syntax highlighting and highlighted matches.
 
-use crate::{
-    html::{Text, split},
-    parsed_files::ParsedFile,
-};
+use crate::html::{Text, split};
 use ax_proto::search::{Line, Span};
 use ax_syntax::{Budget, Token, TokenKind};
 use maud::{Markup, html};
@@ -128,6 +125,30 @@ fn css_class(kind: TokenKind) -> &'static str {
         TokenKind::Constant => "v",
         TokenKind::Type => "t",
         TokenKind::Function => "f",
+    }
+}
+
+/// The text of a file and its tokens.
+pub(crate) struct ParsedFile {
+    text: String,
+    line_starts: Vec<usize>,
+    pub(super) tokens: Vec<Token>,
+}
+
+impl ParsedFile {
+    pub(super) fn new(text: String, tokens: Vec<Token>) -> Self {
+        let starts = text.match_indices('\n').map(|(at, _)| at + 1);
+        let line_starts = std::iter::once(0).chain(starts).collect();
+        Self { text, line_starts, tokens }
+    }
+
+    /// Returns the offset in the file at which `line` begins. A truncated line has `…` at its ends.
+    pub(super) fn offset(&self, line: &Line) -> Option<usize> {
+        let start = *self.line_starts.get((line.number as usize).checked_sub(1)?)?;
+        let whole = self.text[start..].split('\n').next()?;
+        let part = line.text.trim_start_matches('…');
+        let at = start + whole.find(part.trim_end_matches('…'))?;
+        at.checked_sub(line.text.len() - part.len())
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::{
     html::{Name, quantity},
-    results::result_url,
+    result_links::result_url,
 };
 use ax_proto::search::FileMatch;
 use ax_search::grouping::FileGroup;

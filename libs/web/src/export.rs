@@ -9,7 +9,7 @@ use ax_api::{
 };
 use ax_model::{Code, CodedError};
 use ax_proto::search::{SearchOptions, SearchRequest, SearchResponse};
-use ax_search::json::file_body;
+use ax_search::{json::file_body, search::Searcher};
 use ax_telemetry::blocking;
 use axum::response::{IntoResponse as _, Response};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
@@ -58,7 +58,7 @@ pub(super) async fn download(visit: Visit) -> Result<Response, CodedError> {
         request_id: visit.id.0.clone(),
         ..SearchRequest::default()
     };
-    let answer = root.search(request).await?;
+    let answer = Searcher::new(root).search(request).await?;
     let (text, is_complete) = blocking(move || encode(answer, format, MAX_BYTES)).await?;
     let name = if is_complete { "results" } else { "results-incomplete" };
     let disposition = format!("attachment; filename=\"{name}.{extension}\"");

@@ -11,7 +11,7 @@ use crate::{
 use ax_model::CodedError;
 use ax_proto::search::{FileMatch, SearchOptions, Summary};
 use ax_query::{Atom, Expr, LabelFilter, Matcher, OutputOptions, Query, Select};
-use ax_search::{query_parsing::ParsedText, root::Root};
+use ax_search::{query_parsing::ParsedText, root::Root, search::Searcher};
 use axum::response::Response;
 use maud::{Markup, html};
 use std::collections::HashMap;
@@ -55,7 +55,7 @@ impl Facets {
 
     pub(super) async fn count_all(root: &Root, query: &Query) -> Result<Self, CodedError> {
         let options = SearchOptions { limit: SHOWN as u32 + 2, ..Default::default() };
-        let count = |select| root.search_auxiliary(listing(query, select), options);
+        let count = |select| Searcher::new(root).search_auxiliary(listing(query, select), options);
         let labels = async {
             if root.has_analysers() { count(Select::Label).await } else { Ok(Default::default()) }
         };

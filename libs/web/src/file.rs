@@ -18,7 +18,10 @@ use ax_proto::search::{Line, SearchOptions};
 use ax_query::Atom;
 use ax_search::{
     leaf::convert,
-    root::{FoundFile, describe_stale},
+    root::{
+        FoundFile,
+        index_state::{IndexState, describe_stale},
+    },
 };
 use ax_syntax::{Budget, Definition, Kind, OutlineError, Token, outline_rows};
 use ax_telemetry::blocking;
@@ -133,7 +136,7 @@ impl Shown {
 
     fn warnings(&self) -> Markup {
         let version = &self.version;
-        let stale = self.visit.state.root.repo_stale_sources(&version.repo.name);
+        let stale = IndexState::new(&self.visit.state.root).repo_stale_sources(&version.repo.name);
         html! {
             @if !version.is_indexed() {
                 @let present = version.address("/file", &[("q", self.visit.query())]);

@@ -6,11 +6,11 @@ use crate::{
     layout::{self, Head, Tab},
     suggestions,
 };
+use ax_api::params::parse_repo_name;
 use ax_engine::Letters;
-use ax_http_api::parse_repo_name;
 use ax_model::CodedError;
 use ax_proto::search::{FoundPath, PathQuestion};
-
+use ax_search::lookups::Lookups;
 use axum::response::Response;
 use maud::{Markup, html};
 
@@ -55,7 +55,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
 }
 
 async fn list(visit: &Visit, question: PathQuestion) -> Result<Markup, CodedError> {
-    let answer = visit.state.root.paths(question.clone()).await?;
+    let answer = Lookups::new(&visit.state.root).paths(question.clone()).await?;
     if answer.found.is_empty() && !question.repo.is_empty() {
         let name = parse_repo_name(&question.repo)?;
         visit.state.root.require_repository(&name).await?;

@@ -1,10 +1,10 @@
 //! The layout that all pages share: head, search box, tabs and the keyboard shortcuts dialog.
 
 use crate::{
-    admin,
     assets::VERSION,
     html::{Name, Text, address},
 };
+use ax_access::Scope;
 use ax_http_api::CallerContext;
 use ax_query::Mode;
 use axum::response::{IntoResponse, Response};
@@ -89,7 +89,7 @@ impl<'a> Head<'a> {
         let account = if is_signed_in { call.caller.name.as_str() } else { "" };
         let may_save =
             call.cluster.is_some() && call.caller.require(ax_access::Scope::Search).is_ok();
-        Self { account, may_save, has_admin_link: admin::is_available(call), ..Self::default() }
+        Self { account, may_save, has_admin_link: has_admin_pages(call), ..Self::default() }
     }
 }
 
@@ -136,7 +136,7 @@ pub(super) fn tabs(query: &str, here: Tab, can_ask: bool) -> Markup {
     let (kind, rest, for_files) = match Mode::split_off(query) {
         Some((Mode::Question, rest)) => (Some("type:question"), rest.clone(), rest),
         Some((Mode::Structural, rest)) => (Some("type:structural"), rest.clone(), rest),
-        None => crate::history::search::split_query(query),
+        None => crate::history_query::split_query(query),
     };
     html! {
         h1 class="unseen" { (here.words().1) ": " (Name(query)) }
@@ -218,4 +218,9 @@ fn keys() -> Markup {
             }
         }
     }
+}
+
+/// Checks whether the caller may open the first administration page.
+pub(crate) fn has_admin_pages(call: &CallerContext) -> bool {
+    !call.gate.is_required() || call.caller.rights.scope >= Scope::Operator
 }

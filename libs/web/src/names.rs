@@ -11,11 +11,9 @@ use ax_api::{navigate::Certainty, params::Params};
 use ax_engine::Symbol;
 use ax_http_api::{parse_navigate_options, symbol_question};
 use ax_model::CodedError;
+use ax_navigation::{Definition, Definitions};
 use ax_proto::search::Summary;
-use ax_search::{
-    navigation::{Definition, Definitions},
-    root::{NameSearch, NavigateOptions},
-};
+use ax_search::lookups::{Lookups, NameSearch, NavigateOptions};
 use axum::response::Response;
 use maud::{Markup, html};
 use std::collections::HashMap;
@@ -64,7 +62,7 @@ async fn symbol_results(visit: &Visit) -> Result<Markup, CodedError> {
         }
         search => search?,
     };
-    let found = root.symbols_or_advice(search, &options).await?;
+    let found = Lookups::new(root).symbols_or_advice(search, &options).await?;
     let (found, parsed) = (Definitions::from(found), visit.parsed().await);
     Ok(html! {
         (suggestions::partial(&found.summary))

@@ -13,10 +13,8 @@ use ax_api::{navigate::Certainty, params::Params};
 use ax_engine::Occurrence;
 use ax_http_api::parse_position;
 use ax_model::{Code, CodedError};
-use ax_search::{
-    navigation::{Cursor, Definitions, Hover, ReferenceFile, ReferenceFilter, References},
-    root::NavigateOptions,
-};
+use ax_navigation::{Cursor, Definitions, Hover, ReferenceFile, ReferenceFilter, References};
+use ax_search::lookups::NavigateOptions;
 use ax_telemetry::blocking;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::{Markup, html};

@@ -10,10 +10,11 @@ use crate::{
     markdown,
 };
 use ax_api::history::CommitBody;
-use ax_http_api::history::RepoHistory;
 use ax_model::RepoName;
 use ax_proto::search::{FoundPath, Group, Repository, SearchOptions};
 use ax_query::{Atom, Matcher};
+use ax_revisions::RepoHistory;
+use ax_search::search::Searcher;
 use ax_telemetry::blocking;
 use maud::{Markup, html};
 use std::time::Duration;
@@ -76,7 +77,10 @@ async fn last_commit(visit: &Visit, head: &str) -> Option<CommitBody> {
         return None;
     }
     let log = async {
-        RepoHistory::open(&visit.state, visit.params.text("repo")).await?.log(head, "", "", 1).await
+        RepoHistory::open(&visit.state.root, visit.params.text("repo"))
+            .await?
+            .log(head, "", "", 1)
+            .await
     };
     tokio::time::timeout(COMMIT_TIME, log).await.ok()?.ok()?.commits.into_iter().next()
 }
@@ -85,7 +89,9 @@ async fn last_commit(visit: &Visit, head: &str) -> Option<CommitBody> {
 async fn languages(visit: &Visit, filter: &str) -> Vec<Group> {
     // One of the groups may be that of the files without a language.
     let options = SearchOptions { limit: LANGUAGES as u32 + 1, ..Default::default() };
-    let found = visit.state.root.search_auxiliary(format!("{filter} select:lang"), options).await;
+    let found = Searcher::new(&visit.state.root)
+        .search_auxiliary(format!("{filter} select:lang"), options)
+        .await;
     let groups = found.ok().and_then(|it| it.summary).map(|it| it.groups).unwrap_or_default();
     groups.into_iter().filter(|it| !it.name.is_empty()).take(LANGUAGES).collect()
 }

@@ -4,10 +4,13 @@
 //! Reading and parsing files takes longer than the search, so each page has a budget. The snippets
 //! of the remaining files are parsed on their own.
 
-use crate::{Visit, code::Colours, results::PAGE};
+use crate::{
+    Visit,
+    code::{Colours, ParsedFile},
+    result_links::PAGE,
+};
 use ax_model::RepoName;
-use ax_proto::search::{FileMatch, Line};
-use ax_syntax::Token;
+use ax_proto::search::FileMatch;
 use ax_telemetry::blocking;
 use futures::future::join_all;
 use std::{collections::HashMap, sync::Arc, time::Duration};
@@ -20,13 +23,6 @@ const READING_TIME: Duration = Duration::from_millis(150);
 /// The parsed files of one page, by blob ID and language.
 #[derive(Default)]
 pub(super) struct ParsedFiles(HashMap<(String, String), Arc<ParsedFile>>);
-
-/// The text of a file and its tokens.
-pub(super) struct ParsedFile {
-    text: String,
-    line_starts: Vec<usize>,
-    pub(super) tokens: Vec<Token>,
-}
 
 impl ParsedFiles {
     /// Reads and parses as many of `files` as the budget allows, in order.
@@ -64,23 +60,6 @@ impl ParsedFiles {
     }
 }
 
-impl ParsedFile {
-    fn new(text: String, tokens: Vec<Token>) -> Self {
-        let starts = text.match_indices('\n').map(|(at, _)| at + 1);
-        let line_starts = std::iter::once(0).chain(starts).collect();
-        Self { text, line_starts, tokens }
-    }
-
-    /// Returns the offset in the file at which `line` begins. A truncated line has `…` at its ends.
-    pub(super) fn offset(&self, line: &Line) -> Option<usize> {
-        let start = *self.line_starts.get((line.number as usize).checked_sub(1)?)?;
-        let whole = self.text[start..].split('\n').next()?;
-        let part = line.text.trim_start_matches('…');
-        let at = start + whole.find(part.trim_end_matches('…'))?;
-        at.checked_sub(line.text.len() - part.len())
-    }
-}
-
 fn cache_key(found: &FileMatch) -> (String, String) {
     (found.blob.clone(), found.language.clone())
 }
@@ -98,6 +77,7 @@ async fn read_text(visit: &Visit, found: &FileMatch) -> Option<((String, String)
 #[cfg(test)]
 mod tests {
     use super::*;
+    use ax_proto::search::Line;
 
     #[test]
     fn whole_and_truncated_lines_are_located() {

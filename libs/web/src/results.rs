@@ -5,9 +5,10 @@ use crate::{
     duplicates, export,
     facets::{self, Facets},
     groups,
-    html::{Name, Text, address, file_address, marked_name, quantity},
+    html::{Name, Text, address, marked_name, quantity},
     layout::{self, Tab},
     parsed_files::ParsedFiles,
+    result_links::{PAGE, result_url},
     suggestions,
 };
 use ax_engine::FileSearch;
@@ -21,17 +22,11 @@ use ax_search::{
 use maud::{Markup, html};
 use std::{ops::Range, sync::Arc};
 
-/// Number of files on the first page, and number that "Show more files" adds.
-pub(super) const PAGE: usize = 25;
-
 /// Number of matching lines shown per file.
 const LINES_PER_FILE: usize = 3;
 const LINES_PER_BLOCK: usize = 12;
 /// Maximum number of bytes shown per line.
 const LINE_BYTES: usize = 240;
-
-/// Maximum length of a query that is repeated in each line's link.
-const MAX_LINKED_BYTES: usize = 1024;
 
 /// The data for a results page.
 pub(super) struct Results {
@@ -184,17 +179,6 @@ fn at_first_match(found: &FileMatch, query: &str, runs: &[Vec<&Line>]) -> String
     let matched = runs.iter().flatten().filter(|line| !line.ranges.is_empty());
     let first = matched.min_by_key(|line| line.number != found.definition_line);
     result_url(found, query) + &first.map(|line| format!("#L{}", line.number)).unwrap_or_default()
-}
-
-/// Returns the file's URL. It includes the blob ID, so that a shared link keeps its line numbers.
-pub(super) fn result_url(found: &FileMatch, query: &str) -> String {
-    let branch = found.branches.first().map_or("", String::as_str);
-    let query = if query.len() <= MAX_LINKED_BYTES { query } else { "" };
-    file_address(
-        "/file",
-        [&found.repo, &found.path, branch],
-        &[("commit", &found.commit), ("blob", &found.blob), ("q", query)],
-    )
 }
 
 fn nothing(summary: &Summary, mode: Option<Mode>) -> Markup {

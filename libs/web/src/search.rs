@@ -7,14 +7,15 @@ use crate::{
     html::file_address,
     layout,
     parsed_files::ParsedFiles,
-    results::{self, PAGE, Results},
+    result_links::PAGE,
+    results::{self, Results},
     start,
 };
 use ax_http_api::parse_search_request;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{FileMatch, Missing, SearchOptions, Summary};
 use ax_query::{Atom, Count, Location, Matcher, OutputOptions, Query, Select};
-use ax_search::{excerpt, grouping::group_files, root::is_same_file};
+use ax_search::{excerpt, grouping::group_files, root::is_same_file, search::Searcher};
 use ax_telemetry::blocking;
 use axum::response::{IntoResponse as _, Redirect, Response};
 
@@ -36,7 +37,9 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let parsed = match visit.parsed().await {
         Ok(parsed) => parsed,
         // Submit the invalid query anyway, so that it appears in the query log.
-        Err(fault) => return Err(state.root.search(request).await.err().unwrap_or(fault)),
+        Err(fault) => {
+            return Err(Searcher::new(&state.root).search(request).await.err().unwrap_or(fault));
+        }
     };
     let shape = &parsed.query.shape;
     if let Some(count) = shape.count {
@@ -53,7 +56,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let context = if params.text("context").is_empty() { 1 } else { options.context_lines };
     let context = shape.context.map_or(context, |it| it.value).min(MAX_CONTEXT);
     (options.context_lines, options.max_lines_per_file) = (context, excerpt::CANDIDATE_LINES);
-    let (files, summary) = state.root.first_files_to_group(request, limit).await?;
+    let (files, summary) = Searcher::new(&state.root).first_files_to_group(request, limit).await?;
     if let Some(place) = parsed.place.as_ref().filter(|_| params.text("typing").is_empty())
         && let Some(file) = best_matching_file(place, &files)
     {
@@ -134,8 +137,9 @@ pub(super) async fn matches_in(
     let shape = OutputOptions { mode: parsed.query.shape.mode, ..OutputOptions::default() };
     let query = Query { shape, ..Query::clone(&parsed.query) };
     let query = query.and([Atom::Repo(repo), Atom::File(path)]);
-    let found =
-        visit.state.root.search_auxiliary(query, SearchOptions { all: true, ..options }).await?;
+    let found = Searcher::new(&visit.state.root)
+        .search_auxiliary(query, SearchOptions { all: true, ..options })
+        .await?;
     let file = found.files.into_iter().find(|file| file.blob == blob);
     match found.summary.as_ref().and_then(unsearched) {
         Some(fault) if file.is_none() => Err(fault),

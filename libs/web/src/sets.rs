@@ -1,7 +1,7 @@
 //! The start page's list of repository sets. `admin/sets.rs` has the forms that change them.
 
 use crate::html::{Name, address};
-use ax_search::root::Root;
+use ax_search::root::{Root, sets::Sets};
 use maud::{Markup, html};
 
 /// Maximum number of sets on the start page.
@@ -9,7 +9,7 @@ const SHOWN: usize = 20;
 
 /// Renders the sets that the caller may use, or nothing if there are none.
 pub(super) async fn sets_box(root: &Root) -> Markup {
-    let sets = root.sets().await.unwrap_or_default();
+    let sets = Sets::new(root).sets().await.unwrap_or_default();
     html! {
         @if !sets.is_empty() {
             section class="box" id="sets" {

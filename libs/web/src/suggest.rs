@@ -10,7 +10,10 @@ use crate::{
 use ax_engine::Origin;
 use ax_model::CodedError;
 use ax_proto::search::SymbolQuestion;
-use ax_search::root::{NavigateOptions, Root};
+use ax_search::{
+    lookups::{Lookups, NavigateOptions},
+    root::{Root, sets::Sets},
+};
 use axum::response::Response;
 use maud::html;
 use std::time::Duration;
@@ -77,7 +80,7 @@ async fn repositories(root: &Root, part: &str) -> Result<Vec<Suggestion>, CodedE
 }
 
 async fn sets(root: &Root, part: &str) -> Result<Vec<Suggestion>, CodedError> {
-    let matching = root.sets().await?.into_iter().filter(|set| set.name.contains(part));
+    let matching = Sets::new(root).sets().await?.into_iter().filter(|set| set.name.contains(part));
     Ok(matching.map(|set| (format!("set:{}", set.name), set.name, set.description)).collect())
 }
 
@@ -98,8 +101,11 @@ async fn names(root: &Root, filter: &str, part: &str) -> Vec<Suggestion> {
     let question = SymbolQuestion { query: format!("sym:^{part}"), ..Default::default() };
     let options =
         NavigateOptions { limit: 200, timeout: Duration::from_millis(500), ..Default::default() };
-    let mut found =
-        root.symbols(question, &Origin::default(), &options).await.unwrap_or_default().found;
+    let mut found = Lookups::new(root)
+        .symbols(question, &Origin::default(), &options)
+        .await
+        .unwrap_or_default()
+        .found;
     found.dedup_by(|a, b| a.name == b.name);
     found
         .into_iter()

@@ -3,7 +3,7 @@
 use crate::html::{Name, address};
 use ax_api::coverage::Coverage;
 use ax_proto::search::{Advice, Summary};
-use ax_search::root::describe_stale;
+use ax_search::root::index_state::describe_stale;
 use maud::{Markup, html};
 
 /// Renders a box with one line per suggestion, or nothing if there are none.

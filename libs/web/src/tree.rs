@@ -7,10 +7,13 @@ use crate::{
     overview, suggestions,
     version::Version,
 };
-use ax_http_api::parse_repo_name;
+use ax_api::params::parse_repo_name;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{FoundPath, PathQuestion, Repository};
-use ax_search::root::{NavigateAnswer, Root, unknown_repository};
+use ax_search::{
+    lookups::{Lookups, NavigateAnswer},
+    root::{Root, index_state::IndexState, unknown_repository},
+};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use futures::future::join_all;
 use maud::{Markup, html};
@@ -32,11 +35,12 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
         after: params.text("after").into(),
         ..question(name.as_str(), branch, &folder, PAGE)
     };
-    let (repo, mut listed) = futures::try_join!(root.repository(&name), root.paths(question))?;
+    let lookups = Lookups::new(root);
+    let (repo, mut listed) = futures::try_join!(root.repository(&name), lookups.paths(question))?;
     // The summary lists every stale repository, but this page shows only one repository.
-    listed.summary.stale = root.repo_stale_sources(name.as_str());
+    listed.summary.stale = IndexState::new(root).repo_stale_sources(name.as_str());
     if listed.found.is_empty() && repo.is_none() {
-        root.require_imported(name.as_str()).await?;
+        IndexState::new(root).require_imported(name.as_str()).await?;
         return Err(unknown_repository(&name)
             .hint("the start page lists all repositories and their import progress"));
     }
@@ -86,7 +90,8 @@ fn history_links(visit: &Visit, repo: &Repository, branch: &str, folder: &str) -
 pub(super) async fn redirect_to_directory(visit: &Visit) -> Option<Response> {
     let [repo, path, branch] = ["repo", "path", "branch"].map(|name| visit.params.text(name));
     let folder = format!("{}/", path.trim_matches('/'));
-    let listed = visit.state.root.paths(question(repo, branch, &folder, 1)).await.ok()?;
+    let listed =
+        Lookups::new(&visit.state.root).paths(question(repo, branch, &folder, 1)).await.ok()?;
     let link = file_address("/tree", [repo, path, branch], &[]);
     (!listed.found.is_empty()).then(|| Redirect::to(&link).into_response())
 }
@@ -104,7 +109,8 @@ impl Tree {
         let mut levels = Vec::new();
         for end in &ends[ends.len().saturating_sub(DEPTH)..] {
             let folder = &path[..*end];
-            let listed = root.paths(question(&repo.name, branch, folder, IN_TREE));
+            let asked = question(&repo.name, branch, folder, IN_TREE);
+            let listed = async move { Lookups::new(root).paths(asked).await };
             // Ignore errors: the file can be shown without the tree.
             levels.push(async move { (folder.to_owned(), listed.await.unwrap_or_default()) });
         }

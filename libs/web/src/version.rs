@@ -7,7 +7,7 @@
 //! | is unavailable | the indexed version, with a warning |
 
 use crate::{Visit, html::file_address};
-use ax_http_api::{history, parse_repo_name};
+use ax_api::params::parse_repo_name;
 use ax_model::CodedError;
 use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
 use ax_search::root::FoundFile;
@@ -71,7 +71,7 @@ impl Version {
             return present.map(|_| now);
         }
         let then = read_from_git(visit, commit, blob).await;
-        let then = then.and_then(|response| history::earlier_file(path, response));
+        let then = then.and_then(|response| ax_revisions::earlier_file(path, response));
         match (then, present) {
             (Ok(then), present) => Ok(now.earlier(then, commit, present.is_ok())),
             (Err(why), Ok(_)) => Ok(Self { age: Age::Instead(why.message), ..now }),

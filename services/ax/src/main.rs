@@ -10,7 +10,7 @@ mod help;
 #[cfg(test)]
 mod reference_tests;
 
-use ax_server::roles::process;
+use ax_server::roles::commands;
 use clap::{
     CommandFactory, Parser,
     builder::StyledStr,
@@ -48,12 +48,12 @@ fn main() -> ExitCode {
         Command::Drain(args) => ax_cli::run_or_fail(ax_cli::drain::run(args)),
         Command::Drill(args) => ax_cli::run_or_fail(ax_cli::drill::run(args)),
         Command::Serve(args) => ax_server::serve::run(args),
-        Command::Ingest(args) => process::run_ingest(&args),
-        Command::Indexer(args) => process::run_indexer(&args),
-        Command::Coordinator(args) => process::run_coordinator(&args),
+        Command::Ingest(args) => commands::run_ingest(&args),
+        Command::Indexer(args) => commands::run_indexer(&args),
+        Command::Coordinator(args) => commands::run_coordinator(&args),
         Command::Query(args) => match args.action {
             Some(QueryAction::Explain(args)) => ax_cli::run(ax_cli::explain::run(args)),
-            None => process::run_query(&args.role),
+            None => commands::run_query(&args.role),
         },
         Command::Perf(args) => ax_bench::commands::run(args),
         Command::Shadow(args) => ax_cli::run(ax_bench::commands::shadow::run(args)),

@@ -1,10 +1,9 @@
 //! Implements [`crate::ports`] for a real cluster, using `ax-cluster` and `ax-store`.
 
-use crate::monitors::{ActiveMonitors, MonitorCatalogue};
 use crate::{
     IngestError, PublishedOffsets,
-    filter::UsedFilters,
     merge_host_facts::{HostReport, merge_host_facts},
+    monitors::{ActiveMonitors, MonitorCatalogue},
     ports::{BlobSink, Claim, Orphan, Records, StoredCheckpoint},
     registration_diff::compare_sorted,
 };
@@ -13,6 +12,7 @@ use ax_cluster::{
     Cluster, ClusterError, IngestRequest, Lock, Record as _, Table,
     replication::{ReplicationError, Replicator},
 };
+use ax_content::UsedFilters;
 use ax_coordination::{CoordinationError, Expect, LeaseKeeper};
 use ax_model::{Code, RepoName, StoredBlob};
 use ax_proto::cluster::{IngestCheckpoint, IngestProgress, Overtaken, Registration};

@@ -1,6 +1,6 @@
 //! Resolved ingest settings. Configuration files and environment variables are read elsewhere.
 
-use crate::Filter;
+use ax_content::Filter;
 use ax_git::source::Access;
 use std::{path::PathBuf, time::Duration};
 

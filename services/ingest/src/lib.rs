@@ -11,12 +11,9 @@ mod checkpoint;
 pub mod cluster;
 mod config;
 pub mod connections;
-mod content;
 mod emit;
 mod error;
-mod filter;
 mod folders;
-pub mod history;
 mod known_registrations;
 #[cfg(feature = "test-support")]
 pub mod memory;
@@ -26,7 +23,6 @@ pub mod plan;
 pub mod ports;
 mod published_offsets;
 pub mod purge;
-mod purged_blobs;
 mod registration;
 mod registration_diff;
 mod scheduler;
@@ -42,7 +38,7 @@ pub use ax_git::{
 };
 pub use config::{IngestConfig, WebhookSecrets};
 pub use error::IngestError;
-pub use filter::{Filter, Filtered, TextFilter, UsedFilters};
+
 pub use merge_host_facts::HostReport;
 pub use ports::PublishedOffsets;
 pub use registration::check_registration;

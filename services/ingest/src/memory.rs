@@ -19,11 +19,6 @@ use std::{
 };
 use tokio::sync::{Notify, watch};
 
-thread_local! {
-    /// Number of branches and tags that history requests have resolved on this thread.
-    pub static NUM_REFS_READ: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
-}
-
 /// In-memory [`Records`]. Clones share the same data.
 #[derive(Clone, Default)]
 pub struct MemoryRecords(Arc<Inner>);

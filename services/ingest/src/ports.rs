@@ -134,7 +134,7 @@ pub trait Records: Send + Sync + 'static {
     }
 
     /// Returns the filter usage recorded in the checkpoints of all repositories.
-    async fn used_filters(&self) -> Result<crate::UsedFilters, IngestError> {
+    async fn used_filters(&self) -> Result<ax_content::UsedFilters, IngestError> {
         Ok(Default::default())
     }
 

@@ -4,9 +4,8 @@
 use crate::{
     IngestError, IngestHandle,
     folders::{delete_folder, disk_error},
-    history,
-    purged_blobs::parse_ids,
 };
+use ax_content::purged_blobs::parse_ids;
 use ax_git::source::{Mirror, Submodules};
 use ax_model::{CodedError, RepoName, without_secrets};
 use ax_proto::cluster::{PurgeOrder, Registration};
@@ -70,13 +69,13 @@ fn check_source(
     registration: &Registration,
     order: &PurgeOrder,
 ) -> Option<String> {
-    let repo = history::open(data_dir, &registration.name, &registration.source)?;
+    let repo = ax_git_service::open(data_dir, &registration.name, &registration.source)?;
     let source = without_secrets(&registration.source);
     let mut blobs = parse_ids(order.blobs.iter()).into_iter();
     let found = match blobs.find(|blob| blob.kind() == repo.object_hash() && repo.has_object(blob))
     {
         Some(blob) => format!("the blob {blob}"),
-        None => match history::find_path(&repo, &order.paths) {
+        None => match ax_git_service::find_path(&repo, &order.paths) {
             Ok(commit) => format!("a purged path in commit {}", commit?),
             Err(fault) => {
                 return Some(format!(

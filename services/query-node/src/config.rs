@@ -4,9 +4,9 @@ use ax_auth::AccessSettings;
 use ax_http_api::{KeepAlive, storage::DataDirectory};
 use ax_plugins::Plugins;
 use ax_search::{
-    hedge::HedgeRule, placement::PlacementRules, query_log::QueryLogRules,
-    result_cache::ResultRules, root::RequestLimits, scrub::ScrubRules,
+    hedge::HedgeRule, placement::PlacementRules, query_log::QueryLogRules, root::RequestLimits,
 };
+use ax_shard_cache::{result_cache::ResultRules, scrub::ScrubRules};
 use ax_store::LocalSegmentSources;
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 

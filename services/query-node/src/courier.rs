@@ -6,6 +6,7 @@ use ax_auth::Gate;
 use ax_cluster::monitors::{Event, Monitor, Target};
 use ax_model::CodedError;
 use ax_monitors::{Courier, MonitorSettings, Notice, Sender};
+use ax_revisions::MonitorQueries;
 use std::{sync::Arc, time::Duration};
 
 /// How long to wait for the matching lines, before an event is sent without them.
@@ -39,7 +40,8 @@ impl Courier for NodeCourier {
         }
         let mut found = None;
         if !monitor.targets.is_empty() {
-            let reading = root.event_matches(&monitor.query, event);
+            let queries = MonitorQueries::new(&root);
+            let reading = queries.event_matches(&monitor.query, event);
             found = tokio::time::timeout(READ_TIME, reading).await.unwrap_or_default();
         }
         Ok(Some(Notice::new(monitor, event, found, &self.gate.address(""))))

@@ -91,7 +91,7 @@ impl OpenGenerations {
             return Err(CodedError::new(Code::NotReady, "the node is still loading its shards"));
         }
         let shards: Vec<_> = all.iter().map(|serving| serving.shards.clone()).collect();
-        match ax_search::shards::erase_old_segments(&shards).await {
+        match ax_shard_cache::shards::erase_old_segments(&shards).await {
             Ok(true) => Ok(()),
             Ok(false) => {
                 Err(CodedError::new(Code::NotReady, "a search is still using an old segment"))

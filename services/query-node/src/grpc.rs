@@ -4,7 +4,7 @@ use crate::{generations::OpenGenerations, leaf_service::grpc_span};
 use ax_auth::{AuditEntry, Gate};
 use ax_model::Code;
 use ax_proto::search::{SearchEvent, SearchRequest, SearchResponse, search_server};
-use ax_search::{grpc_error::to_status, response_budget::Reader, root::Root};
+use ax_search::{grpc_error::to_status, response_budget::Reader, root::Root, search::Searcher};
 use futures::{Stream, StreamExt};
 use std::{pin::Pin, sync::Arc};
 use tonic::{Request, Response, Status};
@@ -57,7 +57,8 @@ impl search_server::Search for SearchService {
         request: Request<SearchRequest>,
     ) -> Result<Response<SearchResponse>, Status> {
         let span = grpc_span(&request, "search");
-        let answer = self.root(&request).await?.search(request.into_inner()).instrument(span).await;
+        let root = self.root(&request).await?;
+        let answer = Searcher::new(&root).search(request.into_inner()).instrument(span).await;
         answer.map(Response::new).map_err(|fault| to_status(&fault))
     }
 
@@ -69,12 +70,9 @@ impl search_server::Search for SearchService {
         // The connection may be shared with other calls, so the stream needs its own timeout.
         let timeout = Some(self.0.served().root.limits().reader_timeout);
         let reader = Reader { timeout, ..Default::default() };
-        let started = self
-            .root(&request)
-            .await?
-            .search_stream(request.into_inner(), reader)
-            .instrument(span)
-            .await;
+        let root = self.root(&request).await?;
+        let started =
+            Searcher::new(&root).search_stream(request.into_inner(), reader).instrument(span).await;
         let events = started.map_err(|fault| to_status(&fault))?;
         let events = events.map(|event| event.map_err(|fault| to_status(&fault)));
         Ok(Response::new(Box::pin(events)))

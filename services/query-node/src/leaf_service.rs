@@ -10,8 +10,9 @@ use ax_proto::search::{
 use ax_search::{
     grpc_error::to_status,
     leaf::Leaf,
-    peers::{PEER_TOKEN, REQUEST_ID, ShardNavigateRequest, ShardReply},
+    peers::{PEER_TOKEN, REQUEST_ID, ShardNavigateRequest},
 };
+use ax_shard_cache::result_cache::ShardReply;
 use futures::{Stream, StreamExt, stream};
 use std::{pin::Pin, sync::Arc};
 use tonic::{Request, Response, Status};

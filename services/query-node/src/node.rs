@@ -12,6 +12,7 @@ use crate::{
 use ax_auth::Gate;
 use ax_http_api::{Shutdown, Timeouts, readiness::Readiness, serve, storage::StorageMeter};
 use ax_model::{Code, CodedError, Generation};
+use ax_navigation::scip::ScipIndex;
 use ax_proto::search::{leaf_server::LeafServer, search_server::SearchServer};
 use ax_search::{
     cluster_view::ClusterView,
@@ -21,7 +22,8 @@ use ax_search::{
     query_log::QueryLog,
     ranking::{Ranking, RankingFile},
     root::{Root, Visibility},
-    scip::ScipIndex,
+};
+use ax_shard_cache::{
     segment_cache::{CacheError, SegmentCache},
     shards::Shards,
 };

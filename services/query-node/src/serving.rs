@@ -8,18 +8,20 @@ use ax_http_api::{
     status_report::Status, storage::StorageMeter,
 };
 use ax_model::Sharding;
+use ax_navigation::{Resolvers, scip::ScipIndex};
 use ax_search::{
     cluster_view::ClusterView,
     leaf::{Admission, Leaf},
     peers::{GrpcLeaves, Peers, RemoteLeaves},
     query_log::QueryLog,
     ranking::Ranking,
-    result_cache::{self, ResultCache},
     root::{Root, RootParts},
-    scip::ScipIndex,
+};
+use ax_shard_cache::{
+    result_cache::{self, ResultCache},
     scrub,
     segment_cache::SegmentCache,
-    shards::{RefreshRules, ShardRefresher, Shards},
+    shards::{IndexerRecords, RefreshRules, ShardRefresher, Shards},
 };
 use axum::Router;
 use futures::FutureExt as _;
@@ -126,6 +128,7 @@ impl Shared {
         let deps = &self.deps;
         let state = HttpState {
             root: status.root.clone(),
+            resolvers: Arc::new(Resolvers::new(status.root.limits().max_queued)),
             readiness: status.readiness.clone(),
             cluster: status.cluster.clone(),
             status: Arc::new(status),
@@ -161,7 +164,12 @@ impl Shared {
             let root = root.with_visibility(ax_search::root::Visibility::everything());
             tasks.spawn(crate::unregistered::watch(root, view).boxed());
         }
-        let refresher = ShardRefresher::new(shards.clone(), peers.clone(), cluster, rules);
+        let records = cluster.map(|view| IndexerRecords {
+            published: view.published.clone(),
+            assignments: view.assignments.clone(),
+            members: view.members.clone(),
+        });
+        let refresher = ShardRefresher::new(shards.clone(), peers.clone(), records, rules);
         tasks.spawn(scrub::run(shards.clone(), self.config.scrub).boxed());
         let placed = members.map(|members| {
             let placed = peers.changes();

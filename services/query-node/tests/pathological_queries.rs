@@ -14,6 +14,7 @@ mod support;
 
 use ax_proto::search::{SearchOptions, SearchRequest};
 use ax_query_node::QueryNode;
+use ax_search::search::Searcher;
 use cpu_time::{cpu_time, runaway_cpu_time};
 use http::StatusCode;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -74,7 +75,7 @@ async fn end_of(node: &QueryNode, death: &PathologicalQuery) -> End {
     let options = SearchOptions { timeout_ms: DEADLINE_MS, ..Default::default() };
     let query = death.query.clone();
     let request = SearchRequest { query, options: Some(options), ..Default::default() };
-    match node.root().search(request).await {
+    match Searcher::new(&node.root()).search(request).await {
         Ok(answer) if answer.summary.as_ref().is_some_and(|summary| summary.partial) => {
             End::Partial
         }

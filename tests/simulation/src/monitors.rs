@@ -21,6 +21,7 @@ use ax_model::CodedError;
 use ax_monitors::{Courier, Notice, deliver_events};
 use ax_proto::search::SearchOptions;
 use ax_query_node::QueryNode;
+use ax_search::search::Searcher;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -72,8 +73,7 @@ pub fn start(process: &Process, node: Arc<QueryNode>) {
     tokio::spawn(async move {
         loop {
             pause(Duration::from_secs(2)).await;
-            let found = node
-                .root()
+            let found = Searcher::new(&node.root())
                 .search_auxiliary("type:commit count:all", SearchOptions::default())
                 .await;
             let commits = found.unwrap_or_default().files.into_iter().map(|it| it.commit).collect();

@@ -11,6 +11,7 @@ use crate::{
 use ax_model::{Generation, ShardId, VersionToken};
 use ax_proto::search::{SearchOptions, SearchRequest};
 use ax_query_node::QueryNode;
+use ax_search::search::Searcher;
 
 /// Searches for all files again and again, and has each answer checked.
 pub async fn run(host: &Host, node: &QueryNode) {
@@ -29,7 +30,7 @@ pub async fn run(host: &Host, node: &QueryNode) {
         };
         let (sharding, asked_at) = (root.sharding(), kernel::now());
         let question = Question { root: &host.process.id, sharding, token, asked_at };
-        match root.search(request).await {
+        match Searcher::new(&root).search(request).await {
             Ok(answer) => world().checker.check_answer(&question, &answer),
             Err(_) => trace::count("searches that failed"),
         }

@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use toml::{Table, Value};
 
-use crate::{Complaints, File};
+use crate::File;
 
 /// What a crate's `Cargo.toml` says.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -50,23 +50,6 @@ impl Manifest {
     }
 }
 
-/// ARCHITECTURE.md names every crate. It is held to that from the first crate it names.
-pub fn every_crate_is_described(manifests: &[Manifest], architecture: Option<&File>) -> Complaints {
-    let text = architecture.map_or("", |file| &file.text);
-    let words: Vec<&str> =
-        text.split(|c: char| !c.is_alphanumeric() && c != '-' && c != '_').collect();
-    let described = |manifest: &Manifest| words.contains(&manifest.name.as_str());
-    if !manifests.iter().any(described) {
-        return Complaints::new();
-    }
-    let missing = manifests.iter().filter(|manifest| !described(manifest));
-    missing
-        .map(|manifest| {
-            format!("ARCHITECTURE.md: say what `{}` ({}) is for", manifest.name, manifest.path)
-        })
-        .collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -81,18 +64,5 @@ mod tests {
         assert_eq!((manifest.name.as_str(), manifest.has_lints), ("ax-a", true));
         assert_eq!(manifest.dependencies, ["b", "c", "f", "d"]);
         assert_eq!(manifest.dev_dependencies, ["e"]);
-    }
-
-    #[test]
-    fn a_crate_left_out_is_missed() {
-        let crates = ["ax", "ax-query", "ax-query-node"]
-            .map(|name| Manifest { name: name.to_owned(), ..Manifest::default() });
-        let complaints = |text: &str| {
-            every_crate_is_described(&crates, Some(&File::new("ARCHITECTURE.md", text))).len()
-        };
-        assert_eq!(complaints("`ax` and `ax-query`"), 1);
-        assert_eq!(complaints("`ax`, `ax-query`, `ax-query-node`"), 0);
-        assert_eq!(complaints("nothing yet"), 0);
-        assert_eq!(every_crate_is_described(&crates, None).len(), 0);
     }
 }

@@ -1,213 +1,166 @@
-//! Which crate may know which.
+//! Checks the dependencies between crates against the tables in ARCHITECTURE.md.
 
-use crate::{Complaints, Manifest};
+use crate::{Complaints, File, Manifest};
+use std::collections::BTreeMap;
 
-/// Each crate's layer. A crate builds on lower layers only, so its neighbours are out of its sight; its
-/// tests may use neighbours.
-const LAYERS: &[(&str, u32)] = &[
-    ("ax-model", 0),
-    ("ax-common", 0),
-    ("ax-manual", 0),
-    ("ax-planted", 0),
-    ("ax-invariants", 1),
-    ("ax-proto", 1),
-    ("ax-query", 1),
-    ("ax-syntax", 1),
-    ("ax-telemetry", 1),
-    ("ax-tls", 1),
-    ("ax-terminal", 1),
-    ("ax-flamegraph", 1),
-    ("ax-access", 2),
-    ("ax-changes", 2),
-    ("ax-coordination", 2),
-    ("ax-engine", 2),
-    ("ax-hosts", 2),
-    ("ax-resolve", 2),
-    ("ax-scip", 2),
-    ("ax-store", 2),
-    ("ax-git", 2),
-    ("ax-tutorial", 2),
-    ("ax-api", 3),
-    ("ax-cluster", 3),
-    ("ax-history", 3),
-    ("ax-client", 4),
-    ("ax-monitors", 4),
-    ("ax-llm", 2),
-    ("ax-plugins", 4),
-    ("ax-snapshots", 4),
-    ("ax-search", 5),
-    ("ax-cli", 5),
-    ("ax-coordinator", 5),
-    ("ax-indexer", 5),
-    ("ax-ingest", 5),
-    ("ax-auth", 6),
-    ("ax-bench", 6),
-    ("ax-lsp", 6),
-    ("ax-http-api", 7),
-    ("ax-config", 7),
-    ("ax-web", 8),
-    ("ax-mcp", 8),
-    ("ax-plugin-cli", 8),
-    ("ax-query-node", 9),
-    ("ax-server", 10),
-    ("ax-server-cli", 11),
-    ("ax", 12),
-    ("ax-e2e", 13),
-    ("ax-simulation", 13),
-    ("ax-tidy", 13),
-    ("ax-fuzz", 13),
-];
-
-/// A dev-dependency of anybody, and dependent on nobody of ours.
+/// A crate that anyone's tests may use.
 const HARNESS: &str = "ax-harness";
+/// The generated messages come with gRPC stubs, which do not count as a use of the network.
+const GENERATED: &str = "ax-proto";
 
-/// What must be absent, and the reason.
-const ABSENT: &[(&str, &[&str], &str)] = &[
-    (
-        "ax-engine",
-        &["tokio", "tonic", "rdkafka", "etcd-client", "object_store", "reqwest"],
-        "the engine does not know the network, Kafka, etcd or S3, so that it is tested without them",
-    ),
-    ("ax-model", &["tokio", "tonic", "reqwest", "object_store"], "the nouns do no IO"),
-    (
-        "ax-query",
-        &["tokio", "tonic", "tantivy", "ax-engine"],
-        "parsing and planning touch no index",
-    ),
-    ("ax-invariants", &["tokio", "reqwest", "tonic"], "it judges what it is given"),
-    ("ax-syntax", &["tokio", "tonic", "reqwest"], "it works on bytes that it is given"),
-    ("ax-scip", &["tokio", "tonic", "reqwest"], "it works on bytes that it is given"),
-    ("ax-api", &["axum", "reqwest", "ax-engine"], "the contract is shared by server and client"),
-    ("ax-client", &["axum", "ax-engine", "ax-cluster"], "a client uses only the HTTP API"),
-    (
-        "ax-cli",
-        &["ax-engine", "ax-store", "ax-snapshots", "ax-plugins"],
-        "commands that need server code belong in ax-server-cli",
-    ),
-    ("ax-lsp", &["axum", "ax-engine", "ax-syntax"], "the language server uses only the HTTP API"),
-    ("ax-git", &["ax-changes", "ax-cluster", "rdkafka"], "it only reads repositories"),
-    ("ax-changes", &["ax-engine", "tantivy"], "the stream does not know what an index is"),
-    ("ax-coordination", &["ax-proto", "ax-cluster"], "coordination does not know what a shard is"),
-    ("ax-hosts", &["gix", "rdkafka"], "it lists repositories; reading them is for ingest"),
-    (
-        "ax-plugins",
-        &["ax-engine", "wasmtime-wasi"],
-        "it does not know who calls it, and a plugin has no files or sockets",
-    ),
-    ("ax-search", &["axum", "rmcp"], "routes and front ends have their own crates"),
-    ("ax-store", &["ax-syntax", "tree-sitter", "tantivy"], "the store parses no code"),
-];
-
-/// Every crate has a layer, builds on lower ones only, does without what it must not know, and takes over
-/// the workspace's lints.
-pub fn dependencies_point_down(manifests: &[Manifest]) -> Complaints {
-    manifests
-        .iter()
-        .flat_map(|manifest| [placed(manifest), layered(manifest), lacking(manifest)].concat())
-        .collect()
-}
-
-fn layer(name: &str) -> Option<u32> {
-    LAYERS.iter().find(|(known, _)| *known == name).map(|(_, layer)| *layer)
-}
-
-fn placed(manifest: &Manifest) -> Complaints {
-    let Manifest { path, name, .. } = manifest;
+/// Checks that each crate is named after its folder and belongs to a group, and that it depends
+/// neither on an earlier group nor, even indirectly, on a banned crate.
+pub fn dependencies_point_down(manifests: &[Manifest], architecture: &str) -> Complaints {
+    let groups = section(architecture, "Crates").split("\n### ").enumerate();
+    let groups: BTreeMap<_, _> = groups
+        .flat_map(|(number, text)| {
+            rows(text)
+                .flat_map(|[folders, _]| folders)
+                .map(move |folder| (package_name(folder), number))
+        })
+        .collect();
     let mut complaints = Complaints::new();
-    if layer(name).is_none() && name != HARNESS {
-        complaints
-            .push(format!("{path}: {name} has no layer; give it one in tests/tidy/src/layers.rs"));
+    for Manifest { path, name, dependencies, dev_dependencies, has_lints } in manifests {
+        let expected = package_name(path.trim_end_matches("/Cargo.toml"));
+        if *name != expected {
+            complaints.push(format!("{path}: name the package {expected}, after its folder"));
+        }
+        if !has_lints {
+            complaints.push(format!("{path}: add `[lints]` with `workspace = true`"));
+        }
+        let Some(own) = groups.get(&expected) else {
+            complaints.push(format!("{path}: add the crate to a group in ARCHITECTURE.md"));
+            continue;
+        };
+        let used =
+            dependencies.iter().chain(dev_dependencies.iter().filter(|other| *other != HARNESS));
+        for other in used.filter(|other| groups.get(*other).is_some_and(|group| group < own)) {
+            complaints.push(format!(
+                "{path}: {name} must not depend on {other}, which is in an earlier group"
+            ));
+        }
     }
-    if !manifest.has_lints {
-        complaints.push(format!("{path}: add `[lints]` with `workspace = true`"));
+    for [names, banned] in rows(section(architecture, "What must be absent")) {
+        let ours = names.iter().chain(banned.iter().filter(|name| name.starts_with("ax-")));
+        let unknown = ours.filter(|name| manifests.iter().all(|manifest| manifest.name != **name));
+        complaints.extend(unknown.map(|name| format!("ARCHITECTURE.md: there is no crate {name}")));
+        for name in names {
+            let reached = reachable(manifests, name);
+            let chains = banned.iter().filter_map(|other| reached.get(other));
+            complaints.extend(
+                chains.map(|chain| format!("ARCHITECTURE.md bans this dependency: {chain}")),
+            );
+        }
     }
     complaints
 }
 
-fn layered(manifest: &Manifest) -> Complaints {
-    let Manifest { path, name, .. } = manifest;
-    // The harness stands below everything; a crate without layer has its complaint already.
-    let own = if name == HARNESS { Some(0) } else { layer(name) };
-    let Some(own) = own else { return Complaints::new() };
-    let too_high = manifest.dependencies.iter().filter(|dependency| {
-        *dependency == HARNESS && name != "ax-e2e"
-            || layer(dependency).is_some_and(|other| other >= own)
-    });
-    let above = manifest
-        .dev_dependencies
-        .iter()
-        .filter(|dependency| layer(dependency).is_some_and(|other| other > own));
-    too_high
-        .chain(above)
-        .map(|dependency| {
-            format!("{path}: {name} must not know {dependency}, which is not below it")
-        })
-        .collect()
+/// Checks that the code of each crate names all of its dependencies. A dependency that only enables
+/// a feature needs a comment on its line.
+pub fn dependencies_are_used(manifests: &[Manifest], files: &[File]) -> Complaints {
+    let mut complaints = Complaints::new();
+    for manifest in manifests {
+        let folder = manifest.path.trim_end_matches("Cargo.toml");
+        let own: Vec<_> = files.iter().filter(|file| file.path.starts_with(folder)).collect();
+        for name in manifest.dependencies.iter().chain(&manifest.dev_dependencies) {
+            let uses = ["::", " as "].map(|end| name.replace('-', "_") + end);
+            let is_used = own.iter().any(|file| {
+                file.ending() == "rs" && uses.iter().any(|text| file.text.contains(text))
+                    || file.path == manifest.path
+                        && file
+                            .text
+                            .lines()
+                            .any(|line| line.starts_with(name) && line.contains(" # "))
+            });
+            if !is_used && *name != manifest.name {
+                complaints
+                    .push(format!("{}: remove {name}, or explain it in a comment", manifest.path));
+            }
+        }
+    }
+    complaints
 }
 
-fn lacking(manifest: &Manifest) -> Complaints {
-    let Manifest { path, name, .. } = manifest;
-    let rules = ABSENT.iter().filter(|(crate_name, ..)| crate_name == name);
-    rules
-        .flat_map(|(_, absent, reason)| {
-            let present =
-                manifest.dependencies.iter().filter(|name| absent.contains(&name.as_str()));
-            present.map(move |dependency| {
-                format!("{path}: {name} must not use {dependency}: {reason}")
-            })
+fn package_name(folder: &str) -> String {
+    match folder.rsplit('/').next().unwrap_or(folder) {
+        "ax" => "ax".to_owned(),
+        name => format!("ax-{name}"),
+    }
+}
+
+fn section<'a>(text: &'a str, title: &str) -> &'a str {
+    text.split("\n## ")
+        .find(|section| section.starts_with(title))
+        .expect("ARCHITECTURE.md has the section")
+}
+
+/// Returns the code spans in the first two cells of each table row.
+fn rows(text: &str) -> impl Iterator<Item = [Vec<&str>; 2]> {
+    let rows = text.lines().filter(|line| line.starts_with("| `"));
+    rows.map(|row| {
+        [1, 2].map(|cell| {
+            row.split('|').nth(cell).unwrap_or_default().split('`').skip(1).step_by(2).collect()
         })
-        .collect()
+    })
+}
+
+/// Returns each crate that `name` reaches through our crates, with the chain that leads to it.
+fn reachable<'a>(manifests: &'a [Manifest], name: &'a str) -> BTreeMap<&'a str, String> {
+    let (mut found, mut next) = (BTreeMap::new(), vec![(name, name.to_owned())]);
+    while let Some((name, chain)) = next.pop() {
+        let manifest = manifests.iter().find(|manifest| manifest.name == name);
+        for other in manifest.iter().flat_map(|manifest| &manifest.dependencies) {
+            let is_stub = name == GENERATED && other == "tonic";
+            if !is_stub && !found.contains_key(other.as_str()) {
+                let chain = format!("{chain} → {other}");
+                found.insert(other.as_str(), chain.clone());
+                next.push((other, chain));
+            }
+        }
+    }
+    found
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn complaints(name: &str, dependencies: &[&str], dev_dependencies: &[&str]) -> usize {
-        let owned = |names: &[&str]| names.iter().map(|&name| name.to_owned()).collect();
-        dependencies_point_down(&[Manifest {
-            path: "x/Cargo.toml".to_owned(),
-            name: name.to_owned(),
-            dependencies: owned(dependencies),
-            dev_dependencies: owned(dev_dependencies),
+    const ARCHITECTURE: &str = "\n## Crates\n### Top\n| `libs/a` | x |\n### Base\n| `libs/b` | y |\n\
+        ## What must be absent\n| `ax-a` | `raft` |";
+
+    fn manifest(folder: &str, dependency: &str) -> Manifest {
+        let (path, name) = (format!("libs/{folder}/Cargo.toml"), package_name(folder));
+        Manifest {
+            path,
+            name,
+            dependencies: vec![dependency.to_owned()],
             has_lints: true,
-        }])
-        .len()
+            ..Default::default()
+        }
     }
 
     #[test]
-    fn downwards_is_fine() {
-        assert_eq!(complaints("ax-engine", &["ax-model", "ax-query", "regex"], &["ax-harness"]), 0);
-        assert_eq!(complaints("ax", &["ax-indexer", "ax-query-node", "ax-model"], &[]), 0);
-        assert_eq!(complaints("ax-indexer", &[], &["ax-ingest"]), 0, "tests may use neighbours");
+    fn each_kind_of_violation_is_reported() {
+        let check = |second| {
+            dependencies_point_down(&[manifest("a", "ax-b"), second], ARCHITECTURE).concat()
+        };
+        assert_eq!(check(manifest("b", "regex")), "");
+        assert!(check(manifest("b", "raft")).ends_with("ax-a → ax-b → raft"));
+        assert!(check(manifest("b", "ax-a")).ends_with("earlier group"));
+        assert!(check(manifest("c", "regex")).contains("add the crate to a group"));
+        assert!(
+            check(Manifest { name: "other".into(), ..manifest("b", "regex") })
+                .ends_with("after its folder")
+        );
+        assert!(check(Manifest { has_lints: false, ..manifest("b", "regex") }).contains("[lints]"));
     }
 
     #[test]
-    fn upwards_and_sideways_is_not() {
-        assert_eq!(complaints("ax-model", &["ax-proto"], &[]), 1);
-        assert_eq!(complaints("ax-store", &["ax-engine"], &[]), 1);
-        assert_eq!(complaints("ax-indexer", &["ax-query-node"], &[]), 1);
-        assert_eq!(complaints("ax-store", &[], &["ax-indexer"]), 1);
-        assert_eq!(complaints("ax-store", &["ax-harness"], &[]), 1);
-        assert_eq!(complaints("ax-harness", &["ax-model"], &[]), 1);
-    }
-
-    #[test]
-    fn what_must_be_absent_is_missed_when_there() {
-        assert_eq!(complaints("ax-engine", &["tokio", "object_store"], &[]), 2);
-        assert_eq!(complaints("ax-coordination", &["ax-model", "ax-proto"], &[]), 1);
-        assert_eq!(complaints("ax-syntax", &["tokio"], &[]), 1);
-    }
-
-    #[test]
-    fn a_new_crate_needs_a_layer_and_lints() {
-        assert_eq!(complaints("ax-new", &[], &[]), 1);
-        let bare = Manifest { name: "ax-model".to_owned(), ..Manifest::default() };
-        assert_eq!(dependencies_point_down(&[bare]).len(), 1);
-    }
-
-    #[test]
-    fn every_rule_is_about_a_crate_there_is() {
-        assert!(ABSENT.iter().all(|(name, ..)| layer(name).is_some()));
+    fn unused_dependency_is_reported() {
+        let check = |code| {
+            dependencies_are_used(&[manifest("a", "ax-b")], &[File::new("libs/a/src/lib.rs", code)])
+                .len()
+        };
+        assert_eq!([check("use ax_b::B;"), check("")], [0, 1]);
     }
 }

@@ -19,9 +19,9 @@ mod targets;
 mod tree;
 
 pub use catalogue::{catalogue_and_code_agree, mentioned_codes_exist};
-pub use crates::{Manifest, every_crate_is_described};
+pub use crates::Manifest;
 pub use ignored::tests_with_prerequisites_are_run;
-pub use layers::dependencies_point_down;
+pub use layers::{dependencies_are_used, dependencies_point_down};
 pub use manual::{
     links_resolve, mentioned_pages_exist, pages_are_in_the_summary, tables_hold_few_words,
 };

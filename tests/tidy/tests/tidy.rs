@@ -2,8 +2,8 @@
 
 use ax_tidy::{
     Complaints, Manifest, Tree, builds_are_alike_everywhere, catalogue_and_code_agree,
-    contracts_are_commented, coordination_knows_no_nouns, dependencies_point_down,
-    disabled_targets_have_no_tests, every_crate_is_described, files_are_short, links_resolve,
+    contracts_are_commented, coordination_knows_no_nouns, dependencies_are_used,
+    dependencies_point_down, disabled_targets_have_no_tests, files_are_short, links_resolve,
     mentioned_codes_exist, mentioned_pages_exist, metrics_are_documented,
     modules_are_in_their_folders, no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
     pages_are_in_the_summary, releases_optimise_every_crate, tables_hold_few_words,
@@ -66,7 +66,12 @@ fn release_builds_are_fully_optimised() {
 
 #[test]
 fn crates_depend_downwards() {
-    check(|tree| dependencies_point_down(&Manifest::read_all(&tree.files).unwrap()));
+    check(|tree| {
+        dependencies_point_down(
+            &Manifest::read_all(&tree.files).unwrap(),
+            &tree.file("ARCHITECTURE.md").unwrap().text,
+        )
+    });
 }
 
 #[test]
@@ -80,11 +85,8 @@ fn coordination_does_not_know_what_a_shard_is() {
 }
 
 #[test]
-fn the_architecture_names_every_crate() {
-    check(|tree| {
-        let manifests = Manifest::read_all(&tree.files).unwrap();
-        every_crate_is_described(&manifests, tree.file("ARCHITECTURE.md"))
-    });
+fn no_dependency_is_unused() {
+    check(|tree| dependencies_are_used(&Manifest::read_all(&tree.files).unwrap(), &tree.files));
 }
 
 #[test]

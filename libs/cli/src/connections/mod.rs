@@ -16,7 +16,7 @@ use std::{process::ExitCode, time::Duration};
 
 /// How long to wait for a task. Ingest does not start tasks that are older than this.
 const TASK_TIMEOUT: Duration =
-    Duration::from_millis(ax_cluster::CONNECTION_TASK_MS.cast_unsigned());
+    Duration::from_millis(ax_api::connections::CONNECTION_TASK_MS.cast_unsigned());
 
 /// Arguments of `ax connections`.
 #[derive(Debug, Args)]

@@ -1,6 +1,6 @@
 //! Prints a commit that a history search found.
 
-use super::format::highlight;
+use crate::output::highlight::highlight;
 use ax_api::search::{FileBody, LineBody};
 use ax_common::dates;
 use ax_terminal::{

@@ -7,7 +7,7 @@ use super::{
     notebook::{LocalNotebook, Place},
     positions::{MultiLinePatterns, excerpt_offset},
 };
-use crate::checkout::Checkout;
+use crate::{checkout::Checkout, output::highlight::highlight};
 use ax_api::search::{FileBody, LineBody};
 use ax_terminal::{
     out::visible,
@@ -241,33 +241,6 @@ impl Formatter {
             None => text.to_owned(),
         }
     }
-}
-
-/// Highlights the matches, ignoring invalid ranges. For a terminal, strips a trailing carriage
-/// return and escapes control characters. For a pipe, leaves the text unchanged.
-pub(super) fn highlight(
-    text: &str,
-    ranges: &[(usize, usize)],
-    styles: Styles,
-    to_terminal: bool,
-) -> String {
-    let text = if to_terminal { text.strip_suffix('\r').unwrap_or(text) } else { text };
-    let shown = |text: &'_ str| match to_terminal {
-        true => visible(text).into_owned(),
-        false => text.to_owned(),
-    };
-    let mut out = String::with_capacity(text.len());
-    let mut done = 0;
-    for (start, end) in ranges {
-        let (Some(before), Some(hit)) = (text.get(done..*start), text.get(*start..*end)) else {
-            continue;
-        };
-        out.push_str(&shown(before));
-        out.push_str(&paint(styles.hit, &shown(hit)));
-        done = *end;
-    }
-    out.push_str(&shown(&text[done..]));
-    out
 }
 
 #[cfg(test)]

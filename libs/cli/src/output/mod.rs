@@ -3,6 +3,7 @@
 pub(crate) mod branches;
 pub(crate) mod commit;
 mod format;
+mod highlight;
 mod links;
 mod notebook;
 pub(crate) mod pager;

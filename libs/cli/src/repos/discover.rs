@@ -3,7 +3,6 @@
 use super::add;
 use ax_api::repos::RegisterBody;
 use ax_client::{ApiError, Client};
-use ax_git::source::GitRepo;
 use ax_terminal::out::visible;
 use std::{
     fs::DirEntry,
@@ -46,14 +45,14 @@ fn find(root: &Path) -> Result<Vec<PathBuf>, String> {
     if !root.is_dir() {
         return Err("`--discover` needs a directory on this machine".to_owned());
     }
-    if GitRepo::looks_like_one(root) {
+    if ax_common::git::is_repository(root) {
         return Err("this is itself a git repository; add it without `--discover`".to_owned());
     }
     let real_root = root.canonicalize().map_err(|error| error.to_string())?;
     let (mut found, mut folders) = (Vec::new(), vec![PathBuf::new()]);
     while let Some(folder) = folders.pop() {
         let path = root.join(&folder);
-        if GitRepo::looks_like_one(&path) {
+        if ax_common::git::is_repository(&path) {
             found.push(folder);
             continue;
         }
@@ -84,7 +83,7 @@ fn is_visited(entry: &DirEntry, real_root: &Path) -> bool {
         return kind.is_dir();
     }
     let Ok(target) = entry.path().canonicalize() else { return false };
-    !target.starts_with(real_root) && GitRepo::looks_like_one(&target)
+    !target.starts_with(real_root) && ax_common::git::is_repository(&target)
 }
 
 /// Names a repository after its relative path, without the `.git` of a bare repository.

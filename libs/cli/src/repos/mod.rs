@@ -18,7 +18,7 @@ use ax_api::{
     repos::RegisterBody,
 };
 use ax_client::{ApiError, Client};
-use ax_git::source::tags::PREFIX;
+use ax_common::git::TAG_PREFIX;
 use ax_terminal::out::{fail, line};
 use clap::{Args, Subcommand, builder::BoolishValueParser};
 use std::{path::PathBuf, process::ExitCode};
@@ -248,6 +248,7 @@ fn given_globs(values: &[String]) -> Option<Vec<String>> {
 /// explicitly, because an older ingest reads a tag pattern as a branch pattern that matches nothing.
 fn with_tags(branches: &[String], tags: &[String]) -> Vec<String> {
     let all = (branches.is_empty() && !tags.is_empty()).then(|| "*".to_owned());
-    let tags = tags.iter().map(|glob| format!("{PREFIX}{}", glob.trim_start_matches(PREFIX)));
+    let tags =
+        tags.iter().map(|glob| format!("{TAG_PREFIX}{}", glob.trim_start_matches(TAG_PREFIX)));
     branches.iter().cloned().chain(all).chain(tags).collect()
 }

@@ -1,7 +1,6 @@
 //! Converts the path that a user typed to the source of a registration.
 
 use ax_client::Client;
-use ax_git::source::SourceLocation;
 use std::{
     collections::BTreeMap,
     path::{Component, Path, PathBuf},
@@ -10,7 +9,9 @@ use std::{
 /// Makes a path absolute. Symbolic links are preserved, so that ingest follows a link when it
 /// moves. Returns URLs unchanged.
 pub fn absolute_source(source: &str) -> String {
-    let Ok(SourceLocation::Local(path)) = SourceLocation::parse(source) else {
+    let Some(path) =
+        ax_common::git::is_local_path(source).then(|| std::path::PathBuf::from(source))
+    else {
         return source.to_owned();
     };
     let Ok(absolute) = std::path::absolute(path) else { return source.to_owned() };

@@ -1,7 +1,11 @@
 //! Reads the refs and object database of a local git repository.
 
 use super::{BranchTip, GitFolders, SourceLocation, reftable, tags, tracking};
-use crate::{SourceError, error::explain};
+use crate::{
+    SourceError,
+    error::explain,
+    source::refs::{DETACHED, Refs, tip},
+};
 use gix::{
     ObjectId,
     bstr::ByteSlice,
@@ -9,16 +13,10 @@ use gix::{
     odb::store::init::Slots,
     refs::TargetRef,
 };
-use std::{
-    path::{Path, PathBuf},
-    time::SystemTime,
-};
+use std::path::{Path, PathBuf};
 
 /// Size of each reader thread's delta base cache, in bytes.
 const DELTA_CACHE_BYTES: usize = 16 << 20;
-/// Branch name used for a detached `HEAD` in a repository with no branches. CI systems create such
-/// clones, and their index must not be empty.
-pub(super) const DETACHED: &str = "HEAD";
 
 /// Maximum number of packs in an open repository: the current number plus headroom. gix limits
 /// untrusted repositories to 32 packs, which any repository exceeds unless it is repacked
@@ -36,30 +34,7 @@ pub struct GitRepo {
     folders: GitFolders,
 }
 
-/// The branches and their commits, plus the modification time of the configuration, which holds
-/// repository metadata. If two values are equal, nothing has changed.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Refs {
-    /// The branch that `HEAD` points to, even if it has no commits. Empty if `HEAD` is detached.
-    pub default_branch: String,
-    /// Branch names and commits, sorted by name.
-    pub heads: Vec<(String, ObjectId)>,
-    /// Remote-tracking branches of `origin`, named like `origin/main`, sorted by name.
-    pub tracking: Vec<(String, ObjectId)>,
-    /// Tag names and their unpeeled targets, sorted by name.
-    pub tags: Vec<(String, ObjectId)>,
-    /// Modification time of the git configuration.
-    pub configured_at: Option<SystemTime>,
-    /// Whether any branch is a symbolic ref, whose target may not be a branch.
-    pub has_aliases: bool,
-}
-
 impl GitRepo {
-    /// Checks whether `path` looks like a git repository, either bare or with a worktree.
-    pub fn looks_like_one(path: &Path) -> bool {
-        path.join(".git").exists() || (path.join("HEAD").is_file() && path.join("objects").is_dir())
-    }
-
     /// Opens a repository, reading only its own configuration. Replacement objects are ignored,
     /// because they rewrite history and would not match their IDs.
     pub fn open(path: &Path, place: &str) -> Result<Self, SourceError> {
@@ -230,25 +205,4 @@ fn short_name(name: &gix::refs::FullNameRef) -> String {
     let full = name.as_bstr();
     let short = full.strip_prefix(b"refs/heads/").unwrap_or(full);
     crate::tree_diff::key_path(short.as_bstr()) // branch names are also arbitrary bytes
-}
-
-pub(super) fn tip(
-    repo: &gix::Repository,
-    name: &str,
-    commit: ObjectId,
-) -> Result<BranchTip, SourceError> {
-    let corrupt = |reason: String| SourceError::Corrupt(format!("branch {name}: {reason}"));
-    let data = crate::tree_diff::read_verified(repo, commit, Kind::Commit)
-        .map_err(|error| corrupt(error.to_string()))?;
-    // Parse only the required fields, because old tools wrote names and times that cannot be
-    // parsed.
-    let parsed = || CommitRefIter::from_bytes(&data, repo.object_hash());
-    let tree = parsed().tree_id().map_err(|error| corrupt(format!("commit {commit}: {error}")))?;
-    let seconds = parsed().committer().map(|by| by.seconds()).unwrap_or_default();
-    Ok(BranchTip {
-        name: name.to_owned(),
-        commit,
-        tree,
-        committed_at_ms: seconds.saturating_mul(1000).max(0),
-    })
 }

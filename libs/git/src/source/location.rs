@@ -22,7 +22,7 @@ impl SourceLocation {
         if source.is_empty() || source.contains('\0') {
             return Err(refuse("expected a path or a URL".into()));
         }
-        if !source.contains("://") && !source.contains("::") && !is_scp_like(source) {
+        if ax_common::git::is_local_path(source) {
             return Ok(Self::Local(PathBuf::from(source)));
         }
         let url = gix::url::parse(source).map_err(|error| {
@@ -37,13 +37,6 @@ impl SourceLocation {
             }
         }
     }
-}
-
-/// Checks for the scp-style forms `host:path` and `user@host:path`, with a colon before any slash.
-fn is_scp_like(source: &str) -> bool {
-    source.split_once(':').is_some_and(|(host, path)| {
-        !host.is_empty() && !path.is_empty() && !host.contains('/') && !host.starts_with('.')
-    })
 }
 
 #[cfg(test)]

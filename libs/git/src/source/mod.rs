@@ -7,6 +7,7 @@ mod git;
 mod git_config_facts;
 mod heads;
 mod location;
+mod refs;
 pub mod reftable;
 mod remote;
 mod selection;
@@ -16,9 +17,10 @@ mod tracking;
 mod tree_store;
 
 pub use folders::GitFolders;
-pub use git::{GitRepo, Refs, head_commit, thread_handle};
+pub use git::{GitRepo, head_commit, thread_handle};
 pub use heads::{BranchTip, Chosen, choose, compile as compile_branches};
 pub use location::SourceLocation;
+pub use refs::Refs;
 pub use remote::{Access, HostAccount, Mirror, read_authorities};
 pub use selection::PathSelection;
 pub use submodules::{MissingSubmodule, Submodules};
@@ -121,7 +123,7 @@ impl Source {
             place: place.clone(),
             reason: error.to_string(),
         })?;
-        if GitRepo::looks_like_one(path) {
+        if ax_common::git::is_repository(path) {
             let repo = GitRepo::open_for_snapshot(path, &place)?;
             let submodules = Box::new(Submodules::new(config, name, &place, repo.origin()));
             let selection = Box::new(Selection::new(&config.paths));

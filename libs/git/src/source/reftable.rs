@@ -1,8 +1,8 @@
 //! Reads the refs of a repository in git's reftable format, which gix does not support, by running
 //! the `git` program. Objects are stored as usual, so gix still reads those.
 
-use super::{Refs, git::DETACHED};
-use crate::tree_diff::key_path;
+use super::Refs;
+use crate::{source::refs::DETACHED, tree_diff::key_path};
 use gix::{ObjectId, bstr::ByteSlice};
 use std::{
     path::Path,

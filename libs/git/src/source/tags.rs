@@ -3,25 +3,24 @@
 //! Tags are selected by the branch patterns that start with `refs/tags/`. They have a limit of their
 //! own, so that a release never displaces a branch.
 
-use super::{BranchTip, Refs, SnapshotOptions, choose, compile_branches, git, reftable};
+use super::{BranchTip, Refs, SnapshotOptions, choose, compile_branches, reftable};
 use crate::{SourceError, error::explain, tree_diff::key_path};
+use ax_common::git::TAG_PREFIX;
 use ax_proto::cluster::TagHashes;
 use gix::{ObjectId, bstr::ByteSlice, objs::Kind};
 
-/// The prefix of a tag's full name.
-pub const PREFIX: &str = "refs/tags/";
 /// The hashes are part of every progress report, in which this many take 32 KiB.
 const MAX_HASHES: usize = 8192;
 
 /// Checks whether a registration's branch pattern selects tags.
 pub fn is_pattern(pattern: &str) -> bool {
-    pattern.starts_with(PREFIX)
+    pattern.starts_with(TAG_PREFIX)
 }
 
 /// Reads all tags, sorted by name. The IDs are not peeled, and the names have no prefix.
 pub(super) fn read(repo: &gix::Repository) -> Result<Vec<(String, ObjectId)>, SourceError> {
     let full_names = if reftable::is_used(repo.common_dir()) {
-        reftable::named_targets(repo.git_dir(), PREFIX).map_err(SourceError::Corrupt)?
+        reftable::named_targets(repo.git_dir(), TAG_PREFIX).map_err(SourceError::Corrupt)?
     } else {
         let corrupt = |error: gix::Error| SourceError::Corrupt(explain(&error));
         let references = repo.references().map_err(corrupt)?;
@@ -33,7 +32,7 @@ pub(super) fn read(repo: &gix::Repository) -> Result<Vec<(String, ObjectId)>, So
     let mut tags: Vec<_> = full_names
         .into_iter()
         .filter_map(|(name, id)| {
-            Some((key_path(name.strip_prefix(PREFIX.as_bytes())?.as_bstr()), id))
+            Some((key_path(name.strip_prefix(TAG_PREFIX.as_bytes())?.as_bstr()), id))
         })
         .collect();
     tags.sort();
@@ -66,14 +65,14 @@ pub(super) fn select(
     refs: &Refs,
     options: &SnapshotOptions<'_>,
 ) -> Result<Vec<BranchTip>, SourceError> {
-    let globs = options.patterns.iter().filter_map(|pattern| pattern.strip_prefix(PREFIX));
+    let globs = options.patterns.iter().filter_map(|pattern| pattern.strip_prefix(TAG_PREFIX));
     let globs = compile_branches(&globs.map(str::to_owned).collect::<Vec<_>>())?;
     let mut tips: Vec<BranchTip> = Vec::new();
     for (tag, id) in refs.tags.iter().filter(|(tag, _)| globs.is_match(tag)) {
         let commit = repo.find_object(*id).and_then(|object| object.peel_tags_to_end());
         let commit = commit.ok().filter(|object| object.kind == Kind::Commit);
         if let Some((name, commit)) = unambiguous_name(tag, refs).zip(commit) {
-            tips.extend(git::tip(repo, &name, commit.id).ok());
+            tips.extend(super::refs::tip(repo, &name, commit.id).ok());
         }
     }
     choose(tips, "", &SnapshotOptions { patterns: &[], ..*options }).map(|chosen| chosen.taken)

@@ -6,6 +6,7 @@ use ax_api::{
     trend::{TrendBody, TrendOptions},
 };
 use ax_model::CodedError;
+use ax_revisions::Trends;
 use axum::{extract::RawQuery, response::IntoResponse as _};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 
@@ -33,5 +34,5 @@ pub(crate) async fn trend(
 pub async fn read_trend(state: &HttpState, params: &Params) -> Result<TrendBody, CodedError> {
     let [since, until, interval] = ["since", "until", "interval"].map(|name| params.text(name));
     let options = TrendOptions { since, until, interval, timeout: params.duration("timeout")? };
-    state.root.trend(params.required("q")?, options).await
+    Trends::new(&state.root).trend(params.required("q")?, options).await
 }

@@ -9,6 +9,7 @@ use ax_api::params::Params;
 use ax_cluster::monitors::Monitor;
 use ax_model::ContentHash;
 use ax_monitors::{Notice, atom_feed};
+use ax_revisions::MonitorQueries;
 use axum::{
     extract::{RawQuery, State},
     http::header::{CACHE_CONTROL, CONTENT_TYPE},
@@ -42,9 +43,12 @@ pub(crate) async fn show(
     for (event, _) in readable_events(require_cluster(&state)?, &root, monitor).await? {
         let mut found = None;
         if notices.len() < NUM_WITH_LINES {
-            found = timeout_at(deadline, root.event_matches(&monitor.query, &event))
-                .await
-                .unwrap_or_default();
+            found = timeout_at(
+                deadline,
+                MonitorQueries::new(&root).event_matches(&monitor.query, &event),
+            )
+            .await
+            .unwrap_or_default();
         }
         notices.push(Notice::new(monitor, &event, found, &state.gate.address("")));
     }

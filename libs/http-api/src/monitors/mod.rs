@@ -21,6 +21,7 @@ use ax_cluster::{
 };
 use ax_model::{Code, CodedError};
 use ax_monitors::{new_secret, redacted_address};
+use ax_revisions::MonitorQueries;
 use ax_search::root::Root;
 use axum::{
     Extension, Json,
@@ -56,7 +57,7 @@ pub(super) async fn preview(
     RawQuery(raw): RawQuery,
 ) -> Result<Json<MonitorPreview>, HttpError> {
     let params = Params::strict(raw.as_deref(), &["q"])?;
-    Ok(Json(call.root.preview_monitor(params.required("q")?).await?))
+    Ok(Json(MonitorQueries::new(&call.root).preview_monitor(params.required("q")?).await?))
 }
 
 pub(super) async fn add(
@@ -112,17 +113,17 @@ async fn query_to_save(
     name: &str,
     typed: &str,
 ) -> Result<String, CodedError> {
-    let (query, _) = call.root.monitor_query(typed).await?;
+    let (query, _) = MonitorQueries::new(&call.root).monitor_query(typed).await?;
     let id = ax_cluster::monitors::derive_id(&[&call.caller.as_owner().id, name]);
     if owned::find::<Monitor>(call, &id).await.is_ok_and(|old| old.query == query) {
         return Ok(query);
     }
-    Ok(call.root.new_monitor_query(typed).await?.0)
+    Ok(MonitorQueries::new(&call.root).new_monitor_query(typed).await?.0)
 }
 
 async fn with_warnings(call: &CallerContext, monitor: &Monitor) -> MonitorBody {
     MonitorBody {
-        warnings: call.root.monitor_warnings(&monitor.query).await,
+        warnings: MonitorQueries::new(&call.root).monitor_warnings(&monitor.query).await,
         ..shown(call, monitor).await
     }
 }
@@ -212,7 +213,7 @@ async fn problem(call: &CallerContext, monitor: &Monitor) -> Option<String> {
     }
     // Only the removal of a set can make a stored query invalid.
     if monitor.query.to_ascii_lowercase().contains("set:")
-        && let Err(fault) = call.root.monitor_query(&monitor.query).await
+        && let Err(fault) = MonitorQueries::new(&call.root).monitor_query(&monitor.query).await
     {
         return Some(fault.message);
     }

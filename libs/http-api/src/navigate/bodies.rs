@@ -4,10 +4,8 @@ use ax_api::navigate::{
     Certainty, NamesBody, OccurrenceBody, PlaceBody, ReferenceFileBody, SymbolBody,
 };
 use ax_engine::{NameAtPosition, Origin, Symbol};
-use ax_search::{
-    navigation::{Cursor, Definition, ReferenceFile},
-    root::NavigateAnswer,
-};
+use ax_navigation::{Cursor, Definition, ReferenceFile};
+use ax_search::lookups::NavigateAnswer;
 
 pub(super) fn parts(found: NavigateAnswer<Symbol>) -> (Vec<SymbolBody>, NamesBody) {
     (found.found.into_iter().map(symbol_body).collect(), found.summary.into())

@@ -6,15 +6,15 @@ mod question;
 pub use question::{parse_navigate_options, parse_position, symbol_question};
 
 use crate::{CallerContext, error::HttpError, trace::RequestId};
-use ax_api::navigate::{
-    DefinitionsBody, HoverBody, ImplementationsBody, OutlineBody, ReferencesBody, SymbolsBody,
+use ax_api::{
+    navigate::{
+        DefinitionsBody, HoverBody, ImplementationsBody, OutlineBody, ReferencesBody, SymbolsBody,
+    },
+    params::Params,
 };
-use ax_api::params::Params;
 use ax_model::{Code, CodedError};
-use ax_search::{
-    navigation::{Cursor, ReferenceFilter, References},
-    root::within,
-};
+use ax_navigation::{Cursor, ReferenceFilter, References};
+use ax_search::{lookups::Lookups, root::within};
 use axum::{Extension, Json, extract::RawQuery};
 use bodies::{definition_body, parts, place_body, reference_file_body};
 use question::{language_param, parse_file};
@@ -62,7 +62,7 @@ pub(super) async fn symbols(
     let params = Params::strict(raw.as_deref(), SYMBOLS_PARAMETERS)?;
     let options = parse_navigate_options(&params, request_id)?;
     let question = symbol_question(&params, &options).await?;
-    let found = state.root.symbols_or_advice(question, &options).await?;
+    let found = Lookups::new(&state.root).symbols_or_advice(question, &options).await?;
     let (symbols, summary) = parts(found);
     Ok(Json(SymbolsBody { symbols, summary }))
 }

@@ -7,8 +7,8 @@ use ax_model::{Code, CodedError};
 use ax_proto::search::{PlaceQuestion, SymbolQuestion};
 use ax_query::{Atom, Field, Query};
 use ax_search::{
+    lookups::{NameSearch, NavigateOptions},
     query_parsing,
-    root::{NameSearch, NavigateOptions},
 };
 use std::{
     sync::Arc,

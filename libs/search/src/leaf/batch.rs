@@ -1,13 +1,14 @@
 //! Searches several shards for one `SearchShards` call.
 
 use super::Leaf;
-use crate::{
-    grpc_error::to_message,
-    peers::{MAX_BATCH_SHARDS, ShardReply},
-};
+use crate::{grpc_error::to_message, peers::MAX_BATCH_SHARDS};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{LeafRequest, ShardPart};
-use futures::{StreamExt, stream, stream::BoxStream, stream::FuturesUnordered};
+use ax_shard_cache::result_cache::ShardReply;
+use futures::{
+    StreamExt,
+    stream::{self, BoxStream, FuturesUnordered},
+};
 use prost::Message;
 use tokio::sync::mpsc;
 use tracing::{Instrument, Span};

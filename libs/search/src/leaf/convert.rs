@@ -1,13 +1,13 @@
 //! Converts engine results to protobuf messages.
 
 use super::explain;
-use crate::peers::ShardReply;
 use ax_engine::{
     FileHit, FileView, GroupCount, LineHit, SearchOutcome, SkippedDoc, prefetch, prefetching,
     unpack_lines,
 };
 use ax_model::{RepositoryInfo, ShardId};
 use ax_proto::search as pb;
+use ax_shard_cache::result_cache::ShardReply;
 
 /// Builds the reply for a search outcome. The caller adds the shard version metadata.
 pub(super) fn reply(mut outcome: SearchOutcome, shard: ShardId, is_packed: bool) -> ShardReply {

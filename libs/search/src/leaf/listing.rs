@@ -1,7 +1,10 @@
 //! Lists the repositories or the skipped files of a snapshot.
 
 use super::convert;
-use crate::root::branches::{BranchNotices, branch_filters, matches_branch};
+use crate::{
+    branch_filters::{branch_filters, matches_branch},
+    suggestions::branches::BranchNotices,
+};
 use ax_engine::{EngineError, SkippedDoc, Snapshot};
 use ax_model::{RepoName, RepositoryInfo};
 use ax_proto::search::{ListRequest, ListResponse, Repository};

@@ -14,11 +14,9 @@ pub use admission::Admission;
 
 use crate::{
     grpc_error::LeafError,
-    peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},
+    peers::{Leaves, Peer, ShardNavigateRequest, ShardSearch},
     query_parsing,
     ranking::{ActiveRanking, Ranking},
-    result_cache::{RankingInputs, ResultCache, ResultKey, is_cacheable},
-    shards::{ShardView, Shards},
 };
 use async_trait::async_trait;
 use ax_access::Readable;
@@ -29,6 +27,10 @@ use ax_proto::search::{
     SearchOptions as Wanted, ShardAnswer,
 };
 use ax_query::{OutputOptions, Query, Select};
+use ax_shard_cache::{
+    result_cache::{RankingInputs, ResultCache, ResultKey, ShardReply, is_cacheable},
+    shards::{ShardView, Shards},
+};
 use ax_telemetry::blocking_briefly;
 use masks::Masks;
 use parking_lot::Mutex;

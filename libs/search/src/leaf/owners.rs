@@ -1,6 +1,5 @@
 //! The leaf's two steps of a query with `owner:`. `root/owners.rs` explains the protocol.
 
-use crate::root::branches::may_search;
 use ax_engine::{EngineError, Snapshot, Stop};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{NavigateResponse, ShardOwners};
@@ -16,7 +15,7 @@ pub(super) fn answer(
     snapshot: &Snapshot,
     stop: &Stop,
 ) -> Result<NavigateResponse, EngineError> {
-    let is_wanted = |repo: &str| may_search(&query.expr, repo);
+    let is_wanted = |repo: &str| query.expr.may_match_repository(repo);
     let owners = snapshot.code_owners(&query.owners(), &is_wanted, stop)?;
     Ok(NavigateResponse { owners, timed_out: stop.is_due(), ..Default::default() })
 }

@@ -4,10 +4,10 @@
 //! each shard, with its own retries and hedging. Futures that start together share one
 //! `SearchShards` call, and each completes as soon as its own shard has responded.
 
-use super::{ReplyBuilder, ShardReply};
 use crate::grpc_error::{LeafError, from_message};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{LeafRequest, ShardPart, ShardsRequest};
+use ax_shard_cache::result_cache::{ReplyBuilder, ShardReply};
 use futures::{Stream, StreamExt};
 use parking_lot::Mutex;
 use prost::Message;

@@ -7,8 +7,8 @@ mod leaves;
 
 pub use batch::{Batcher, MAX_BATCH_SHARDS};
 pub use leaves::{
-    GrpcLeaves, Leaves, MAX_MESSAGE_BYTES, PEER_TOKEN, REQUEST_ID, ReplyBuilder,
-    ShardNavigateRequest, ShardReply, ShardSearch,
+    GrpcLeaves, Leaves, MAX_MESSAGE_BYTES, PEER_TOKEN, REQUEST_ID, ShardNavigateRequest,
+    ShardSearch,
 };
 
 use crate::placement::{Candidate, Placement, PlacementRules, place};
@@ -56,6 +56,16 @@ struct Known {
     placement: Placement,
     /// The shards placed on this node, either now or once all warming nodes are serving.
     here: Vec<ShardId>,
+}
+
+impl ax_shard_cache::shards::LocalPlacement for Peers {
+    fn has(&self, shard: ShardId) -> bool {
+        self.placed_here().contains(&shard)
+    }
+
+    fn changes(&self) -> watch::Receiver<()> {
+        self.changes.subscribe()
+    }
 }
 
 impl Peers {

@@ -21,7 +21,7 @@ pub fn shard_coverage(summary: &Summary) -> Coverage {
 
 /// Reports any invariant violation. The response is still sent, because a bug in a check must not
 /// cause an outage.
-pub(super) fn audit(summary: &Summary, sharding: Sharding, token: &VersionToken) {
+pub(crate) fn audit(summary: &Summary, sharding: Sharding, token: &VersionToken) {
     if let Err(violation) = shard_coverage(summary).check(sharding, Some(token)) {
         ax_telemetry::report_violation(violation.invariant.name(), &violation.evidence);
     }

@@ -6,7 +6,7 @@
 //! To ignore the gaps of a read, it must use [`Root::detached`].
 
 use super::Root;
-use ax_api::coverage::{Coverage, gap_kind};
+use ax_api::coverage::{Coverage, gap_kind, shard_gap};
 use ax_model::{Code, CodedError, RepoName, Router};
 use ax_proto::search::{GapKind, Missing, Summary};
 
@@ -73,12 +73,12 @@ impl Root {
     }
 
     /// Creates the gap for an error whose message does not name its repository.
-    pub(super) fn failure(&self, repo: &str, fault: &CodedError) -> Missing {
+    pub fn failure(&self, repo: &str, fault: &CodedError) -> Missing {
         self.gap(repo, fault.code, format!("{repo}: {}", fault.message))
     }
 
     /// Records a gap in a repository's history.
-    pub(super) fn record_history_gap(&self, repo: &str, kind: GapKind, reason: &str) {
+    pub(crate) fn record_history_gap(&self, repo: &str, kind: GapKind, reason: &str) {
         self.record([Missing {
             kind: kind.into(),
             ..self.failure(repo, &CodedError::new(Code::NoHistory, reason))
@@ -86,7 +86,7 @@ impl Root {
     }
 
     /// Records the gaps of `summary`, and replaces them with the gaps of all reads so far.
-    pub(crate) fn with_all_gaps(&self, summary: Summary) -> Summary {
+    pub fn with_all_gaps(&self, summary: Summary) -> Summary {
         self.record(summary.missing);
         let mut missing = self.gaps();
         missing.sort_by_key(|gap| gap.repo.is_empty().then_some(gap.shard));
@@ -95,7 +95,7 @@ impl Root {
 
     /// Fails if git could not be read. Call it if nothing was examined, so that an outage does not
     /// look like an empty result.
-    pub(super) fn require_available(&self) -> Result<(), CodedError> {
+    pub fn require_available(&self) -> Result<(), CodedError> {
         let code = Code::HistoryUnavailable;
         match self.gaps.lock().iter().find(|gap| gap.code == code.as_str()) {
             Some(gap) => Err(CodedError::new(code, &gap.reason).hint("try again shortly")),
@@ -104,18 +104,13 @@ impl Root {
     }
 }
 
-/// Creates a gap that affects a whole shard.
-pub(crate) fn shard_gap(shard: u32, code: Code, reason: impl Into<String>) -> Missing {
-    Missing { shard, code: code.to_string(), reason: reason.into(), ..Missing::default() }
-}
-
 /// Checks whether a gap affects a whole shard, and not only known repositories or files.
 pub fn has_shard_gap(summary: &Summary) -> bool {
     summary.missing.iter().any(|gap| gap.repo.is_empty() && gap_kind(gap) != GapKind::Unparsed)
 }
 
 /// Checks whether a gap is a fault of the cluster. An import or a shallow clone must not fire an alert.
-pub(super) fn is_degraded(summary: &Summary) -> bool {
+pub(crate) fn is_degraded(summary: &Summary) -> bool {
     let is_outage = |gap| matches!(gap_kind(gap), GapKind::Unavailable | GapKind::Timeout);
     has_shard_gap(summary) || summary.missing.iter().any(is_outage)
 }

@@ -12,68 +12,66 @@ const SHOWN: usize = 10;
 /// Maximum number of bytes to show per line.
 const MAX_LINE_BYTES: usize = 4096;
 
-impl Root {
-    /// Moves files from the repository and branch of a pasted URL to the front, and truncates the
-    /// list to the requested limit. Returns whether any files were removed.
-    pub(super) async fn keep_closest(
-        &self,
-        files: &mut Vec<FileMatch>,
-        resolved: &ResolvedSearch,
-    ) -> bool {
-        if let Some(place) = resolved.place.as_ref().filter(|_| resolved.sort == Sort::Relevance) {
-            let fit = |file: &FileMatch| place.fit(&file.repo, &file.path, &file.branches);
-            files.sort_by_key(|file| Reverse(fit(file)));
-            if let Some(branch) = self.branch_of_commit(place, files).await {
-                let is_on = |file: &FileMatch| file.branches.contains(&branch);
-                files.sort_by_key(|file| Reverse((fit(file), is_on(file))));
-            }
+/// Moves files from the repository and branch of a pasted URL to the front, and truncates the
+/// list to the requested limit. Returns whether any files were removed.
+pub(crate) async fn keep_closest(
+    root: &Root,
+    files: &mut Vec<FileMatch>,
+    resolved: &ResolvedSearch,
+) -> bool {
+    if let Some(place) = resolved.place.as_ref().filter(|_| resolved.sort == Sort::Relevance) {
+        let fit = |file: &FileMatch| place.fit(&file.repo, &file.path, &file.branches);
+        files.sort_by_key(|file| Reverse(fit(file)));
+        if let Some(branch) = branch_of_commit(root, place, files).await {
+            let is_on = |file: &FileMatch| file.branches.contains(&branch);
+            files.sort_by_key(|file| Reverse((fit(file), is_on(file))));
         }
-        let is_cut = files.len() > resolved.limit();
-        files.truncate(resolved.limit());
-        is_cut
     }
+    let is_cut = files.len() > resolved.limit();
+    files.truncate(resolved.limit());
+    is_cut
+}
 
-    /// If the first file has several versions, returns the branch at the URL's commit, falling back
-    /// to the default branch.
-    async fn branch_of_commit(&self, place: &Location, files: &[FileMatch]) -> Option<String> {
-        let [first, second, ..] = files else { return None };
-        let commit = place.commit().filter(|_| is_same_file(first, second))?;
-        let repo = self.repository(&RepoName::new(first.repo.as_str()).ok()?).await.ok()??;
-        let of_commit = repo.branches.into_iter().find(|branch| branch.commit.starts_with(commit));
-        Some(of_commit.map_or(repo.default_branch, |branch| branch.name))
-    }
+/// If the first file has several versions, returns the branch at the URL's commit, falling back
+/// to the default branch.
+async fn branch_of_commit(root: &Root, place: &Location, files: &[FileMatch]) -> Option<String> {
+    let [first, second, ..] = files else { return None };
+    let commit = place.commit().filter(|_| is_same_file(first, second))?;
+    let repo = root.repository(&RepoName::new(first.repo.as_str()).ok()?).await.ok()??;
+    let of_commit = repo.branches.into_iter().find(|branch| branch.commit.starts_with(commit));
+    Some(of_commit.map_or(repo.default_branch, |branch| branch.name))
+}
 
-    /// Adds the requested line and its context to the top files. These files matched by path, so
-    /// they have no matched lines.
-    pub(super) async fn add_line_of_place(
-        &self,
-        files: &mut [FileMatch],
-        resolved: &ResolvedSearch,
-    ) {
-        let line = resolved.place.as_ref().and_then(|place| place.line);
-        let Some(line) = line.filter(|_| resolved.query.shape.select == Select::Match) else {
-            return;
-        };
-        let context = resolved.options.context_lines as usize;
-        let shown = files
-            .iter_mut()
-            .take(SHOWN)
-            .filter(|file| file.lines.is_empty() && file.packed_lines.is_none());
-        let read = shown.map(async |file| {
-            let branch = file.branches.first().map_or("", String::as_str);
-            let repo = RepoName::new(file.repo.as_str()).ok()?;
-            let text = self.file(&repo, &file.path, branch, &resolved.request_id).await.ok()?;
-            file.lines = lines_around(&text.text, line as usize, context);
-            Some(())
-        });
-        // A file that cannot be read in time is listed without its line.
-        let _ = tokio::time::timeout_at(resolved.deadline.into(), join_all(read)).await;
-    }
+/// Adds the requested line and its context to the top files. These files matched by path, so
+/// they have no matched lines.
+pub(crate) async fn add_line_of_place(
+    root: &Root,
+    files: &mut [FileMatch],
+    resolved: &ResolvedSearch,
+) {
+    let line = resolved.place.as_ref().and_then(|place| place.line);
+    let Some(line) = line.filter(|_| resolved.query.shape.select == Select::Match) else {
+        return;
+    };
+    let context = resolved.options.context_lines as usize;
+    let shown = files
+        .iter_mut()
+        .take(SHOWN)
+        .filter(|file| file.lines.is_empty() && file.packed_lines.is_none());
+    let read = shown.map(async |file| {
+        let branch = file.branches.first().map_or("", String::as_str);
+        let repo = RepoName::new(file.repo.as_str()).ok()?;
+        let text = root.file(&repo, &file.path, branch, &resolved.request_id).await.ok()?;
+        file.lines = lines_around(&text.text, line as usize, context);
+        Some(())
+    });
+    // A file that cannot be read in time is listed without its line.
+    let _ = tokio::time::timeout_at(resolved.deadline.into(), join_all(read)).await;
 }
 
 /// Returns a notice if the results belong to a different owner than the URL: a fork, a mirror, or
 /// an unrelated repository with the same name.
-pub(super) fn about_owner(files: &[FileMatch], resolved: &ResolvedSearch) -> Option<Advice> {
+pub(crate) fn about_owner(files: &[FileMatch], resolved: &ResolvedSearch) -> Option<Advice> {
     let (place, found) = (resolved.place.as_ref()?, &files.first()?.repo);
     let text = format!("That URL was not found in {}; showing {found} instead.", place.repo());
     let is_other = files.iter().all(|file| place.has_other_owner(&file.repo));

@@ -3,10 +3,11 @@
 use super::unordered::first_done;
 use crate::{
     grpc_error::LeafError,
-    peers::{Peer, Peers, ShardReply},
+    peers::{Peer, Peers},
 };
 use ax_model::{Code, CodedError};
 use ax_proto::search::{FileResponse, ListResponse, NavigateResponse, ShardAnswer};
+use ax_shard_cache::result_cache::ShardReply;
 use futures::future::BoxFuture;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -15,7 +16,7 @@ use tokio::time::{Instant, sleep_until};
 const CURRENT_WITHIN: Duration = Duration::from_millis(500);
 
 /// A response from one replica.
-pub(super) trait Reply: 'static {
+pub(crate) trait Reply: 'static {
     /// Returns the shard version that produced the response.
     fn origin(&self) -> Option<&ShardAnswer>;
 
@@ -47,7 +48,7 @@ macro_rules! replies {
 replies!(FileResponse, ListResponse, NavigateResponse);
 
 /// The nodes that can answer for one shard, in the order in which they are called.
-pub(super) struct Candidates {
+pub(crate) struct Candidates {
     pub nodes: Vec<Peer>,
     /// Whether the last node is only a fallback; see [`Peers::is_last_resort`].
     pub ends_with_fallback: bool,
@@ -62,7 +63,7 @@ pub(super) struct Candidates {
 ///
 /// A hedge to the fallback waits for half of the remaining time. An expensive search is slow on every
 /// node, so an earlier hedge would only repeat its work, and make every root download every shard.
-pub(super) async fn first_answer<T: Reply>(
+pub(crate) async fn first_answer<T: Reply>(
     peers: &Peers,
     (candidates, deadline): (Candidates, Instant),
     hedge: impl FnOnce() -> Duration,

@@ -171,7 +171,7 @@ fn without_excluded_files(mut response: HistoryResponse) -> Result<HistoryRespon
 }
 
 /// Checks whether a repository is a git repository with at least one indexed commit.
-pub(super) fn has_commits(repo: &Repository) -> bool {
+pub fn has_commits(repo: &Repository) -> bool {
     repo.branches.first().is_some_and(|branch| !branch.commit.is_empty())
 }
 
@@ -180,7 +180,8 @@ pub fn outdated_ingest() -> CodedError {
     no_history("ingest runs an older release, which does not support this request")
 }
 
-pub(super) fn disabled() -> CodedError {
+/// Returns the error for a node that has no source of history.
+pub fn disabled() -> CodedError {
     no_history("history is not enabled on this server")
 }
 

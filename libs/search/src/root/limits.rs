@@ -67,11 +67,11 @@ impl Default for RequestLimits {
 
 /// The limits and cluster layout that requests are validated against.
 #[derive(Debug, Clone)]
-pub(super) struct ClusterLimits {
+pub(crate) struct ClusterLimits {
     /// The generation being searched.
-    pub(super) sharding: Sharding,
+    pub(crate) sharding: Sharding,
     /// All generations.
-    pub(super) generations: GenerationWatch,
+    pub(crate) generations: GenerationWatch,
     /// Per-request limits.
-    pub(super) requests: RequestLimits,
+    pub(crate) requests: RequestLimits,
 }

@@ -1,11 +1,12 @@
 //! Lists repositories and skipped files, and reads individual files from the shards that contain
 //! them.
 
-use super::{
-    ResolvedSearch, Root,
-    branches::{branch_filters, matches_branch},
-    shard_gap,
+use super::{ResolvedSearch, Root};
+use crate::{
+    branch_filters::{branch_filters, matches_branch},
+    root::index_state::IndexState,
 };
+use ax_api::coverage::shard_gap;
 use ax_model::{Code, CodedError, RepoName, Router, ShardId, VersionToken};
 use ax_proto::search::{
     FileRequest, FileResponse, ListRequest, ListResponse, Missing, Repository, SkippedFile,
@@ -114,10 +115,7 @@ impl Root {
 
     /// Lists the repositories that the `repo:` filters of `query` allow. Nodes of older releases also
     /// return the others.
-    pub(super) async fn candidate_repositories(
-        &self,
-        query: &str,
-    ) -> Result<RepositoryPage, CodedError> {
+    pub async fn candidate_repositories(&self, query: &str) -> Result<RepositoryPage, CodedError> {
         self.all_pages(ListRequest { selecting_query: query.to_owned(), ..Default::default() })
             .await
     }
@@ -153,7 +151,7 @@ impl Root {
 
     /// Lists every repository that `filter` selects. The future is boxed so that it is compiled in
     /// this crate, which is optimised, and not in the caller's.
-    pub(super) fn all_pages(
+    pub(crate) fn all_pages(
         &self,
         filter: ListRequest,
     ) -> BoxFuture<'_, Result<RepositoryPage, CodedError>> {
@@ -197,7 +195,7 @@ impl Root {
     }
 
     /// Returns false if no searched repository has an unindexed branch that `query` selects.
-    pub(super) async fn may_have_unindexed_branch(&self, query: &str) -> bool {
+    pub(crate) async fn may_have_unindexed_branch(&self, query: &str) -> bool {
         let unindexed_branches_query = query.to_owned();
         let request = ListRequest { unindexed_branches_query, limit: 1, ..Default::default() };
         let Ok((lists, _)) = self.list_everywhere(request).await else { return true };
@@ -206,7 +204,7 @@ impl Root {
 
     /// Returns true if each `branch:` filter is known to match an indexed branch of a searched
     /// repository. This reads one record per shard, so false only means that more records are needed.
-    pub(super) async fn confirms_indexed_branches(&self, search: &ResolvedSearch) -> bool {
+    pub(crate) async fn confirms_indexed_branches(&self, search: &ResolvedSearch) -> bool {
         let request = ListRequest {
             selecting_query: search.text.to_string(),
             with_indexed_branch: true,
@@ -241,7 +239,7 @@ impl Root {
         if let Some(found) = self.repository(repo).await? {
             return Ok(found);
         }
-        self.require_imported(repo.as_str()).await?;
+        IndexState::new(self).require_imported(repo.as_str()).await?;
         Err(unknown_repository(repo))
     }
 
@@ -260,7 +258,7 @@ impl Root {
             ..Default::default()
         };
         let (lists, missing) = self.list_everywhere(request).await?;
-        self.record_imports(|name| name == repo.as_str()).await;
+        IndexState::new(self).record_imports(|name| name == repo.as_str()).await;
         Ok(SkippedPage { missing, ..SkippedPage::of(lists, limit as usize) })
     }
 
@@ -291,7 +289,7 @@ impl Root {
     }
 
     /// Requests a file from every shard. Fails if no shard has it and one did not respond.
-    pub(crate) async fn find_file(
+    pub async fn find_file(
         &self,
         request: FileRequest,
         wait_for: &VersionToken,
@@ -323,12 +321,12 @@ impl Root {
     }
 
     /// Returns the error for a file that no shard has.
-    pub(crate) async fn why_not_found(
+    pub async fn why_not_found(
         &self,
         repo: &RepoName,
         path: &str,
     ) -> Result<CodedError, CodedError> {
-        self.require_imported(repo.as_str()).await?;
+        IndexState::new(self).require_imported(repo.as_str()).await?;
         Ok(match self.repository(repo).await? {
             None => unknown_repository(repo),
             Some(_) => {
@@ -365,7 +363,7 @@ impl Root {
 
     /// Collects the lists from all shards, and reports which shards are missing. Fails if no shard
     /// responds.
-    pub(super) async fn list_everywhere(
+    pub(crate) async fn list_everywhere(
         &self,
         request: ListRequest,
     ) -> Result<(Vec<ListResponse>, Vec<Missing>), CodedError> {

@@ -1,20 +1,20 @@
 //! Merges the results of all shards, by relevance or in the requested order. Ties are broken by
 //! repository and path.
 
-use super::shard_gap;
+use crate::leaf::convert::unpack;
+use ax_api::coverage::shard_gap;
 use ax_engine::unpack_lines;
 use ax_model::{Code, CodedError, Generation, Offset, ShardId, VersionToken};
-use ax_proto::search::{FileMatch, Group, ShardAnswer, Summary};
+use ax_proto::search::{CommitMatch, FileMatch, Group, ShardAnswer, Summary};
 use ax_query::Sort;
+use ax_shard_cache::result_cache::ShardReply;
 use std::{cmp::Ordering, collections::HashMap};
 
-use crate::{leaf::convert::unpack, peers::ShardReply};
-
 /// The reply or error from one shard.
-pub(super) type ShardResult = Result<ShardReply, CodedError>;
+pub(crate) type ShardResult = Result<ShardReply, CodedError>;
 
 /// Compares files by relevance. The order is total, so every node produces the same result.
-pub(super) fn best_first(a: &FileMatch, b: &FileMatch) -> Ordering {
+pub(crate) fn best_first(a: &FileMatch, b: &FileMatch) -> Ordering {
     b.score
         .total_cmp(&a.score)
         .then_with(|| a.repo.cmp(&b.repo))
@@ -24,7 +24,7 @@ pub(super) fn best_first(a: &FileMatch, b: &FileMatch) -> Ordering {
 }
 
 /// Compares files according to `sort`, breaking ties by relevance.
-pub(super) fn in_order(sort: Sort, a: &FileMatch, b: &FileMatch) -> Ordering {
+pub(crate) fn in_order(sort: Sort, a: &FileMatch, b: &FileMatch) -> Ordering {
     let asked_for = match sort {
         Sort::Relevance => Ordering::Equal,
         Sort::Recency => b.committed_at_ms.cmp(&a.committed_at_ms),
@@ -35,23 +35,23 @@ pub(super) fn in_order(sort: Sort, a: &FileMatch, b: &FileMatch) -> Ordering {
 }
 
 /// Returns the number of bytes that the files take in a response.
-pub(super) fn encoded_size(files: &[FileMatch]) -> usize {
+pub(crate) fn encoded_size(files: &[FileMatch]) -> usize {
     files.iter().map(prost::Message::encoded_len).sum()
 }
 
 /// Limits on the size of a response.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Bounds {
-    pub(super) files: usize,
+pub(crate) struct Bounds {
+    pub(crate) files: usize,
     /// Total number of matched lines. The file that crosses the limit is truncated.
-    pub(super) lines: usize,
+    pub(crate) lines: usize,
     /// Encoded size of the response, in bytes.
-    pub(super) bytes: usize,
+    pub(crate) bytes: usize,
 }
 
 /// Sorts the files, and returns the first ones that fit within `bounds`, and whether anything was
 /// omitted.
-pub(super) fn best_files(
+pub(crate) fn best_files(
     mut replies: Vec<Vec<FileMatch>>,
     sort: Sort,
     bounds: Bounds,
@@ -79,7 +79,7 @@ fn cut_lines(files: &mut Vec<FileMatch>, max_lines: usize) -> bool {
         let file = &mut files[i];
         if let Some(commit) = &mut file.history {
             let had_room = left > 0;
-            if super::history_search::keep_lines(commit, &mut left) {
+            if keep_lines(commit, &mut left) {
                 continue;
             }
             files.truncate(i + usize::from(had_room));
@@ -107,7 +107,7 @@ fn cut_lines(files: &mut Vec<FileMatch>, max_lines: usize) -> bool {
 }
 
 /// Aggregates the summaries of all shards.
-pub(super) struct SummaryBuilder {
+pub(crate) struct SummaryBuilder {
     summary: Summary,
     version: VersionToken,
     faults: Vec<CodedError>,
@@ -118,7 +118,7 @@ pub(super) struct SummaryBuilder {
 
 impl SummaryBuilder {
     /// Creates an empty summary.
-    pub(super) fn new(generation: Generation, request_id: &str) -> Self {
+    pub(crate) fn new(generation: Generation, request_id: &str) -> Self {
         let summary = Summary { request_id: request_id.to_owned(), ..Default::default() };
         let version = VersionToken::new(generation);
         let (faults, groups, asks_names) = (Vec::new(), HashMap::new(), false);
@@ -126,18 +126,18 @@ impl SummaryBuilder {
     }
 
     /// If `asks_names` is true, reports shards with pending symbol extraction as incomplete.
-    pub(super) fn with_symbol_lookup(self, asks_names: bool) -> Self {
+    pub(crate) fn with_symbol_lookup(self, asks_names: bool) -> Self {
         Self { asks_names, ..self }
     }
 
     /// Given the stamp of the installed analysers, reports shards that they have not fully analysed
     /// as incomplete.
-    pub(super) fn with_analysers(self, analysers: Option<u64>) -> Self {
+    pub(crate) fn with_analysers(self, analysers: Option<u64>) -> Self {
         Self { analysers, ..self }
     }
 
     /// Adds one shard's result, and returns its files for the caller to merge.
-    pub(super) fn add(&mut self, shard: ShardId, result: ShardResult) -> Vec<FileMatch> {
+    pub(crate) fn add(&mut self, shard: ShardId, result: ShardResult) -> Vec<FileMatch> {
         match result {
             Ok(reply) => self.add_reply(shard, reply),
             Err(fault) => {
@@ -148,12 +148,12 @@ impl SummaryBuilder {
     }
 
     /// Records whether files were omitted.
-    pub(super) fn more(&mut self, more: bool) {
+    pub(crate) fn more(&mut self, more: bool) {
         self.summary.more |= more;
     }
 
     /// Returns the summary with at most `limit` groups. Fails if no shard responded.
-    pub(super) fn finish(mut self, limit: usize) -> Result<Summary, CodedError> {
+    pub(crate) fn finish(mut self, limit: usize) -> Result<Summary, CodedError> {
         if self.summary.shards.is_empty()
             && let Some(fault) = self.faults.pop()
         {
@@ -227,6 +227,23 @@ impl SummaryBuilder {
         self.summary.missing.push(shard_gap(shard.0, fault.code, &fault.message));
         self.faults.push(fault);
     }
+}
+
+/// Keeps up to `left` lines of a commit, and subtracts them. Returns false if any were removed.
+pub(crate) fn keep_lines(commit: &mut CommitMatch, left: &mut usize) -> bool {
+    let mut is_whole = true;
+    let mut take = |num: usize| {
+        let taken = num.min(*left);
+        (*left, is_whole) = (*left - taken, is_whole && taken == num);
+        taken
+    };
+    commit.message.truncate(take(commit.message.len()));
+    commit.files.retain_mut(|file| {
+        let num = file.lines.len();
+        file.lines.truncate(take(num));
+        num == 0 || !file.lines.is_empty()
+    });
+    is_whole
 }
 
 #[cfg(test)]

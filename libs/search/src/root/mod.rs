@@ -1,53 +1,38 @@
 //! The root, which sends a request to one replica of every shard and merges the results.
 
-mod audit;
-pub(crate) mod branches;
+pub(crate) mod audit;
 mod coverage;
-mod first_page;
-mod goto_location;
-mod hedged_call;
+pub(crate) mod goto_location;
+pub(crate) mod hedged_call;
 mod history;
-mod history_search;
-mod imports;
+pub mod index_state;
 mod limits;
 mod listing;
-mod merge;
-mod monitor_preview;
-mod monitor_warnings;
-mod navigate;
-mod outcome;
-mod owners;
-mod paging;
-mod pending_imports;
+pub(crate) mod merge;
+pub(crate) mod owners;
 mod permission_check;
 mod plugins;
-mod question;
-mod request;
-mod revision;
+pub(crate) mod question;
+pub(crate) mod request;
 mod search_plugins;
-mod sets;
+pub mod sets;
 mod shortlists;
-mod stale;
-mod stream;
-mod structure;
-mod suggestions;
-mod trend;
-mod unordered;
+pub(crate) mod unordered;
 mod visibility;
 
 pub use audit::shard_coverage;
 pub use coverage::has_shard_gap;
-pub(crate) use coverage::shard_gap;
+pub(crate) use coverage::is_degraded;
+
 pub use goto_location::is_same_file;
-pub use history::{History, Resolution, outdated_ingest};
+pub use history::{History, Resolution, disabled, has_commits, outdated_ingest};
 pub use limits::RequestLimits;
 pub use listing::{FoundFile, RepositoryPage, SkippedPage, unknown_repository};
-pub(crate) use navigate::ResolvedOptions;
-pub use navigate::{NameSearch, NavigateAnswer, NavigateOptions};
+
 pub use question::{EmbeddingAudit, EmbeddingRequest};
-pub use request::{request_id, within};
-pub use stale::describe_stale;
-pub use stream::EventStream;
+pub(crate) use request::{ResolvedSearch, parse_deadline};
+pub use request::{request_id, to_ms, within};
+
 pub use visibility::Visibility;
 
 use crate::{
@@ -55,27 +40,24 @@ use crate::{
     grpc_error::{LeafError, is_request_error},
     hedge::{HedgeRule, RecentTimes},
     leaf::Admission,
-    navigation::Resolvers,
-    peers::{Leaves, Peer, Peers, ShardReply, ShardSearch},
-    query_log::{LoggedQuery, QueryLog},
-    query_parsing,
+    peers::{Leaves, Peer, Peers, ShardSearch},
+    query_log::QueryLog,
     response_budget::{MIN_IDLE, Reservation, ResponseBudget},
+    root::{
+        index_state::{IndexState, pending_imports::PendingImports},
+        sets::Sets,
+    },
 };
 use ax_cluster::{GenerationWatch, Generations};
 use ax_model::{Code, CodedError, ShardId, Sharding};
 use ax_plugins::Plugins;
-use ax_proto::search::{
-    LeafRequest, Missing, SearchOptions, SearchRequest, SearchResponse, Summary,
-};
+use ax_proto::search::{LeafRequest, Missing, SearchRequest, SearchResponse, Summary};
+use ax_shard_cache::result_cache::ShardReply;
 use futures::{FutureExt, Stream, StreamExt, future::BoxFuture};
 use limits::ClusterLimits;
 use merge::{ShardResult, SummaryBuilder, best_files, encoded_size};
 use parking_lot::Mutex;
-
-use request::{ResolvedSearch, parse_deadline};
 use std::{sync::Arc, time::Instant};
-use tokio::sync::OwnedSemaphorePermit;
-use tracing::Instrument;
 
 /// The settings and dependencies of a root.
 pub struct RootParts {
@@ -125,8 +107,8 @@ struct Inner {
     response_budget: Arc<ResponseBudget>,
     query_log: QueryLog,
     cluster: Option<Arc<ClusterView>>,
-    imports: Mutex<pending_imports::PendingImports>,
-    resolvers: Resolvers,
+    imports: Mutex<PendingImports>,
+
     plugins: Option<Plugins>,
     history: Option<Arc<dyn History>>,
     models: Arc<ax_llm::Models>,
@@ -152,8 +134,8 @@ impl Root {
             response_budget: ResponseBudget::new(limits.held_answer_bytes, MIN_IDLE),
             query_log,
             cluster,
-            imports: Mutex::new(pending_imports::PendingImports::new(sharding)),
-            resolvers: Resolvers::new(limits.max_queued),
+            imports: Mutex::new(PendingImports::new(sharding)),
+
             plugins,
             history,
             models,
@@ -181,9 +163,25 @@ impl Root {
         &self.inner.response_budget
     }
 
-    /// Returns the state that all navigation requests share.
-    pub(crate) fn resolvers(&self) -> &Resolvers {
-        &self.inner.resolvers
+    /// Returns the configured models.
+    pub fn models(&self) -> &Arc<ax_llm::Models> {
+        &self.inner.models
+    }
+
+    pub(crate) fn admission(&self) -> &Admission {
+        &self.inner.admission
+    }
+
+    pub(crate) fn cluster_limits(&self) -> &ClusterLimits {
+        &self.inner.limits
+    }
+
+    pub(crate) fn cluster(&self) -> Option<&Arc<ClusterView>> {
+        self.inner.cluster.as_ref()
+    }
+
+    pub(crate) fn pending_imports(&self) -> &Mutex<PendingImports> {
+        &self.inner.imports
     }
 
     /// Returns the query log.
@@ -191,47 +189,29 @@ impl Root {
         &self.inner.query_log
     }
 
-    /// Runs a search and returns the complete response, with the best files from all shards.
-    pub fn search(
+    /// Counts the matches of a request that is already parsed, without waiting for a permit.
+    pub(crate) async fn count_parsed(
         &self,
         request: SearchRequest,
-    ) -> BoxFuture<'_, Result<SearchResponse, CodedError>> {
-        Box::pin(async move {
-            let (resolved, _permit) = self.admit(request).await?;
-            let span = search_span(&resolved);
-            let reservation = self.inner.response_budget.reserve();
-            let answer = self.gather(&resolved, &reservation).instrument(span).await;
-            self.note(&resolved, answer.as_ref().map(|answer| answer.summary.as_ref()));
-            answer.map(|it| SearchResponse { summary: it.summary.map(|it| self.shown(it)), ..it })
-        })
+        query: Arc<ax_query::Query>,
+    ) -> Result<Summary, CodedError> {
+        let search = ResolvedSearch::of(request, query, &self.inner.limits, Instant::now())?;
+        let search = Sets::new(self).expand_search(search).await?;
+        let mut builder = SummaryBuilder::new(self.sharding().generation, &search.request_id);
+        let mut answers = std::pin::pin!(self.ask_shards(&search));
+        while let Some((shard, result)) = answers.next().await {
+            builder.add(shard, result);
+        }
+        builder.finish(0)
     }
 
-    /// Runs an auxiliary search, for example to compute totals for another search. It gets no
-    /// suggestions, is not logged, and does not count towards the SLOs.
-    pub async fn search_auxiliary(
-        &self,
-        query: impl ToString,
-        options: SearchOptions,
-    ) -> Result<SearchResponse, CodedError> {
-        let request = SearchRequest {
-            query: query.to_string(),
-            options: Some(options),
-            ..Default::default()
-        };
-        let (resolved, _permit) = self.admit(request).await?;
-        let reservation = self.inner.response_budget.reserve();
-        let answer = self.gather_files_or_revision(&resolved, &reservation).await;
-        let (answer, _) = answer.inspect_err(|fault| self.record_failure(fault))?;
-        Ok(SearchResponse { summary: answer.summary.map(|it| self.shown(it)), ..answer })
-    }
-
-    fn summary_builder(&self, resolved: &ResolvedSearch) -> SummaryBuilder {
+    pub(crate) fn summary_builder(&self, resolved: &ResolvedSearch) -> SummaryBuilder {
         SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
             .with_symbol_lookup(resolved.asks_names)
             .with_analysers(resolved.plugins.analysers)
     }
 
-    fn finish(
+    pub(crate) fn finish(
         &self,
         builder: SummaryBuilder,
         resolved: &ResolvedSearch,
@@ -240,8 +220,8 @@ impl Root {
         if resolved.query.shape.select == ax_query::Select::Repo {
             permission_check::check_groups(&self.visibility.readable, &summary)?;
         }
-        self.add_stale_sources(&mut summary, Some(&resolved.query));
-        let mut summary = self.with_repository_gaps(summary, &resolved.query);
+        IndexState::new(self).add_stale_sources(&mut summary, Some(&resolved.query));
+        let mut summary = IndexState::new(self).with_repository_gaps(summary, &resolved.query);
         resolved.restore_set_names(&mut summary);
         let elapsed = resolved.started.elapsed().as_micros();
         summary.elapsed_us = u64::try_from(elapsed).unwrap_or(u64::MAX);
@@ -253,71 +233,7 @@ impl Root {
         Instant::now() + self.limits().default_timeout
     }
 
-    /// Resolves the request and waits for a permit until the request's deadline. Fails if the queue
-    /// is full.
-    async fn admit(
-        &self,
-        mut request: SearchRequest,
-    ) -> Result<(ResolvedSearch, OwnedSemaphorePermit), CodedError> {
-        let (limits, began) = (&self.inner.limits, Instant::now());
-        request.request_id = request_id(request.request_id);
-        let asked = self.query_log().is_on().then(|| {
-            let options = request.options.unwrap_or_default();
-            (request.query.clone(), options, request.request_id.clone())
-        });
-        let parse_deadline = parse_deadline(&request, &limits.requests, began);
-        let resolving = async {
-            let parsed = query_parsing::interpret(&request.query, parse_deadline).await?;
-            request.wait_for = self.plain_token(&request.wait_for)?;
-            let typed = std::mem::replace(&mut request.query, parsed.text.clone());
-            let resolved = ResolvedSearch::of(request, parsed.query.clone(), limits, began)?;
-            let resolved = self.expand_search(resolved).await?;
-            let (others, place) = (parsed.others.clone(), parsed.place.clone());
-            let is_reranked = self.reranks(&resolved);
-            let resolved = ResolvedSearch { typed, others, place, is_reranked, ..resolved };
-            let may_read_git = self.may_name_revision(&resolved);
-            self.check_imports(resolved.deadline).await;
-            Ok(ResolvedSearch {
-                may_read_git,
-                plugins: self.plugins_for_search(&resolved),
-                ..resolved
-            })
-        };
-        let resolved = resolving.await.inspect_err(|fault: &CodedError| {
-            self.record_failure(fault);
-            let Some((query, options, request_id)) = asked else { return };
-            let refused = LoggedQuery::asked(&query, &options, began.elapsed());
-            let code = fault.code.to_string();
-            self.query_log().note(LoggedQuery { request_id, code, ..refused });
-        })?;
-        let admitted = self.inner.admission.enter(resolved.deadline).await;
-        let permit = admitted.inspect_err(|fault| {
-            self.record_failure(fault);
-            self.log(&resolved, Err(fault));
-        })?;
-        Ok((resolved, permit))
-    }
-
-    async fn gather(
-        &self,
-        resolved: &ResolvedSearch,
-        reservation: &Reservation,
-    ) -> Result<SearchResponse, CodedError> {
-        let (response, is_revision) = self.gather_files_or_revision(resolved, reservation).await?;
-        if is_revision {
-            return Ok(response); // suggestions are counted in the index, which lacks the revision
-        }
-        let SearchResponse { files, summary } = response;
-        let mut summary = summary.unwrap_or_default();
-        let of_rankers = std::mem::take(&mut summary.advice);
-        let mut summary = self.detached().advised(summary, resolved).await;
-        summary.advice.extend(self.about_structure(&resolved.query, &files).await);
-        summary.advice.extend(of_rankers);
-        summary.advice.splice(..0, goto_location::about_owner(&files, resolved));
-        Ok(SearchResponse { files, summary: Some(summary) })
-    }
-
-    async fn gather_files(
+    pub(crate) async fn gather_files(
         &self,
         resolved: &ResolvedSearch,
         reservation: &Reservation,
@@ -335,16 +251,16 @@ impl Root {
         let max_bytes = self.inner.limits.requests.max_answer_bytes;
         let max_bytes = if reserved <= max_bytes { usize::MAX } else { max_bytes }; // everything fits: skip measuring
         let (mut files, cut) = best_files(replies, resolved.sort, resolved.bounds(max_bytes));
-        let mut advice = Vec::from_iter(self.rerank(&mut files, resolved).await);
+        let mut advice = Vec::from_iter(question::rerank(self, &mut files, resolved).await);
         advice.extend(resolved.plugins.rank(&mut files, resolved).await);
-        let cut = self.keep_closest(&mut files, resolved).await || cut;
+        let cut = goto_location::keep_closest(self, &mut files, resolved).await || cut;
 
         let is_changed = cut || resolved.is_reranked || resolved.plugins.num_ranked() > 0;
         let kept = if is_changed { encoded_size(&files) } else { reserved };
         reservation.release(reserved.saturating_sub(kept));
         reservation.grow(kept.saturating_sub(reserved))?; // rankers may add signals
         if resolved.place.is_some() {
-            self.add_line_of_place(&mut files, resolved).await;
+            goto_location::add_line_of_place(self, &mut files, resolved).await;
             reservation.grow(encoded_size(&files).saturating_sub(kept))?;
         }
         builder.more(cut);
@@ -355,7 +271,7 @@ impl Root {
     }
 
     /// Searches every shard, and yields each result once it is final.
-    fn ask_shards<'a>(
+    pub(crate) fn ask_shards<'a>(
         &'a self,
         resolved: &'a ResolvedSearch,
     ) -> impl Stream<Item = (ShardId, ShardResult)> + 'a {
@@ -398,16 +314,13 @@ impl Root {
         if result.is_ok() {
             self.inner.times.lock().note(asked.elapsed());
         }
-        let result = if resolved.scope.is_some() {
-            revision::require_scope(result, resolved)
-        } else {
-            result
-        };
+        let result =
+            if resolved.scope.is_some() { require_scope(result, resolved) } else { result };
         if rules.is_some() { owners::require_applied(result) } else { result }
     }
 
     /// Makes a hedged call to the replicas of `shard`, giving up at `deadline`.
-    async fn ask<T: hedged_call::Reply>(
+    pub(crate) async fn ask<T: hedged_call::Reply>(
         &self,
         shard: ShardId,
         deadline: Instant,
@@ -443,17 +356,27 @@ impl Root {
 
 /// Propagates errors caused by the request itself, which affect every shard. Other errors stay in
 /// the per-shard result.
-fn check_request_fault(result: ShardResult) -> Result<Result<ShardReply, CodedError>, CodedError> {
+pub(crate) fn check_request_fault(
+    result: ShardResult,
+) -> Result<Result<ShardReply, CodedError>, CodedError> {
     match result {
         Err(fault) if is_request_error(fault.code) => Err(fault),
         other => Ok(other),
     }
 }
 
-/// Creates the span for a search. Like all logs, it omits the query text, which appears only in the
-/// opt-in query log. The request id links the two.
-fn search_span(resolved: &ResolvedSearch) -> tracing::Span {
-    tracing::info_span!("search", request_id = resolved.request_id)
+/// Rejects the result of a leaf that ignored the scope, and so searched other files.
+fn require_scope(result: ShardResult, search: &ResolvedSearch) -> ShardResult {
+    match result {
+        Ok(reply)
+            if !reply.summary.applied_scope
+                || search.has_inverted_scope && !reply.summary.applied_inversion =>
+        {
+            let message = "a query node runs an older release that cannot search a revision";
+            Err(CodedError::new(Code::OlderRelease, message).hint("finish the rollout first"))
+        }
+        other => other,
+    }
 }
 
 #[cfg(test)]

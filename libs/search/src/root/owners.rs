@@ -24,22 +24,22 @@ use tokio::sync::OnceCell;
 type LookupResult = Result<Vec<Bytes>, CodedError>;
 
 /// The lookup of one search. The first call to a shard runs it, and the other calls wait for it.
-pub(super) type SharedLookup = Arc<OnceCell<LookupResult>>;
+pub(crate) type SharedLookup = Arc<OnceCell<LookupResult>>;
 
 /// The request for which rules are looked up.
 #[derive(Clone, Copy)]
-pub(super) struct OwnerLookup<'a> {
-    pub(super) query: &'a Arc<Query>,
+pub(crate) struct OwnerLookup<'a> {
+    pub(crate) query: &'a Arc<Query>,
     /// The text that `query` was parsed from.
-    pub(super) text: &'a str,
-    pub(super) wait_for: &'a VersionToken,
-    pub(super) request_id: &'a str,
-    pub(super) deadline: Instant,
+    pub(crate) text: &'a str,
+    pub(crate) wait_for: &'a VersionToken,
+    pub(crate) request_id: &'a str,
+    pub(crate) deadline: Instant,
 }
 
 impl Root {
     /// Returns the rules to send to `shard`, or `None` if the search has no `owner:` filter.
-    pub(super) async fn owners_for_shard(
+    pub(crate) async fn owners_for_shard(
         &self,
         resolved: &ResolvedSearch,
         shard: ShardId,
@@ -60,7 +60,7 @@ impl Root {
 
     /// Runs the first round. Fails unless every shard responds in full: without a repository's
     /// CODEOWNERS file, the other shards would return wrong files, and not merely too few.
-    pub(super) fn look_up_owners<'a>(
+    pub(crate) fn look_up_owners<'a>(
         &'a self,
         lookup: OwnerLookup<'a>,
     ) -> BoxFuture<'a, LookupResult> {
@@ -116,7 +116,7 @@ impl OwnerLookup<'_> {
 
 /// Rejects the second-round result of a leaf that did not apply the rules. An older release usually
 /// rejects the filter, but it can also mistake the whole query for pasted code.
-pub(super) fn require_applied(result: ShardResult) -> ShardResult {
+pub(crate) fn require_applied(result: ShardResult) -> ShardResult {
     match result {
         Ok(reply) if !reply.summary.applied_owners => Err(older_release()),
         Err(fault) if fault.code == Code::QueryUnavailable => Err(older_release()),

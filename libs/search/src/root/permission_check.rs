@@ -3,15 +3,19 @@
 
 use crate::{
     grpc_error::{LeafError, is_request_error},
-    peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},
+    peers::{Leaves, Peer, ShardNavigateRequest, ShardSearch},
 };
 use async_trait::async_trait;
 use ax_access::Readable;
 use ax_model::{Code, CodedError};
-use ax_proto::search::{
-    self as pb, FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateRequest,
-    NavigateResponse, ShardAnswer, Summary, navigate_request::Question,
+use ax_proto::{
+    search as pb,
+    search::{
+        FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateRequest,
+        NavigateResponse, ShardAnswer, Summary, navigate_request::Question,
+    },
 };
+use ax_shard_cache::result_cache::ShardReply;
 use std::{sync::Arc, time::Instant};
 
 /// Sets up to this size are sent in full with every call.

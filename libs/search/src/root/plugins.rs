@@ -35,12 +35,12 @@ impl Root {
     }
 
     /// Checks whether filters may have redacted the indexed text. True while that is unknown.
-    pub(crate) fn has_filters(&self) -> bool {
+    pub fn has_filters(&self) -> bool {
         let plugins = self.inner.plugins.as_ref();
         plugins.is_some_and(|it| it.now_or_loading().is_none_or(|state| state.has_filters()))
     }
 
-    pub(super) fn plugins_for_search(&self, search: &ResolvedSearch) -> SearchPlugins {
+    pub(crate) fn plugins_for_search(&self, search: &ResolvedSearch) -> SearchPlugins {
         let Some(state) = self.inner.plugins.as_ref().and_then(Plugins::now_or_loading) else {
             return SearchPlugins::default();
         };
@@ -64,7 +64,7 @@ impl Root {
 impl SearchPlugins {
     /// Applies each ranker in turn and reorders the files. Returns a notice for each ranker that
     /// failed.
-    pub(super) async fn rank(
+    pub(crate) async fn rank(
         &self,
         files: &mut [FileMatch],
         search: &ResolvedSearch,

@@ -5,9 +5,8 @@ use super::{
     merge::Bounds,
     owners::SharedLookup,
     search_plugins::SearchPlugins,
-    sets::Unexpanded,
 };
-use crate::peers::Batcher;
+use crate::{peers::Batcher, root::sets::Unexpanded};
 use ax_model::{Code, CodedError, Generation, ShardId, VersionToken};
 use ax_proto::search::{LeafRequest, SearchOptions, SearchRequest};
 use ax_query::{
@@ -28,55 +27,55 @@ const PLACE_CANDIDATES: u32 = 1000;
 
 /// A validated search request with all defaults applied.
 #[derive(Debug, Clone)]
-pub(super) struct ResolvedSearch {
-    pub(super) query: Arc<Query>,
+pub(crate) struct ResolvedSearch {
+    pub(crate) query: Arc<Query>,
     /// The text that `query` was parsed from.
-    pub(super) text: Arc<str>,
+    pub(crate) text: Arc<str>,
     /// The original of `query` and `text`, if their `set:` filters have been replaced.
-    pub(super) unexpanded: Option<Arc<Unexpanded>>,
+    pub(crate) unexpanded: Option<Arc<Unexpanded>>,
     /// The user's original input.
-    pub(super) typed: String,
+    pub(crate) typed: String,
     /// Alternative interpretations of the input.
-    pub(super) others: Vec<Suggestion>,
+    pub(crate) others: Vec<Suggestion>,
     /// The file location that the input refers to, if any.
-    pub(super) place: Option<Location>,
+    pub(crate) place: Option<Location>,
     /// The options, with all fields set. `timeout_ms` covers the whole request.
-    pub(super) options: SearchOptions,
+    pub(crate) options: SearchOptions,
     /// The sort order of the files.
-    pub(super) sort: Sort,
+    pub(crate) sort: Sort,
     /// Whether the query searches for symbol definitions.
-    pub(super) asks_names: bool,
+    pub(crate) asks_names: bool,
     /// Whether an embedding model reorders the best files.
-    pub(super) is_reranked: bool,
+    pub(crate) is_reranked: bool,
     /// The plugins that were active when the search started.
-    pub(super) plugins: SearchPlugins,
+    pub(crate) plugins: SearchPlugins,
     /// The CODEOWNERS rules, or `None` if the query has no `owner:` filter.
-    pub(super) owners: Option<SharedLookup>,
+    pub(crate) owners: Option<SharedLookup>,
     /// The branch filter, if it may name a commit, a tag or a date.
-    pub(super) revision: Option<Arc<RevisionFilter>>,
+    pub(crate) revision: Option<Arc<RevisionFilter>>,
     /// Whether that filter must be looked up even if indexed branches match it.
-    pub(super) may_read_git: bool,
+    pub(crate) may_read_git: bool,
     /// Whether `scope` needs a leaf that knows `is_inverted`.
-    pub(super) has_inverted_scope: bool,
+    pub(crate) has_inverted_scope: bool,
     /// An encoded `FileScope`, if only the files that a revision shares with the index are searched.
-    pub(super) scope: Option<Bytes>,
+    pub(crate) scope: Option<Bytes>,
     /// Positions to wait for.
-    pub(super) wait_for: VersionToken,
-    pub(super) request_id: String,
+    pub(crate) wait_for: VersionToken,
+    pub(crate) request_id: String,
     /// The current date in days since the Unix epoch. All shards use the same value, so their
     /// scores are comparable.
-    pub(super) today: u32,
+    pub(crate) today: u32,
     /// Combines the calls to each node. It is `None` if all files are returned, because a batch is
     /// read at once, and those replies should be read only as fast as the client takes them.
-    pub(super) batcher: Option<Batcher>,
-    pub(super) started: Instant,
-    pub(super) deadline: Instant,
+    pub(crate) batcher: Option<Batcher>,
+    pub(crate) started: Instant,
+    pub(crate) deadline: Instant,
 }
 
 impl ResolvedSearch {
     /// Performs all validation that does not need a shard. `query` is the parsed query of
     /// `request`.
-    pub(super) fn of(
+    pub(crate) fn of(
         request: SearchRequest,
         query: Arc<Query>,
         limits: &ClusterLimits,
@@ -119,7 +118,7 @@ impl ResolvedSearch {
 
     /// Builds the leaf request for `shard`, without the query. Its timeout is slightly shorter than
     /// the remaining time, to allow for network latency.
-    pub(super) fn for_shard(&self, shard: ShardId, limit: u32) -> LeafRequest {
+    pub(crate) fn for_shard(&self, shard: ShardId, limit: u32) -> LeafRequest {
         let left = self.deadline.saturating_duration_since(Instant::now());
         let travel = (left / 10).min(Duration::from_millis(50));
         let timeout_ms = u32::try_from((left - travel).as_millis()).unwrap_or(u32::MAX).max(1);
@@ -138,19 +137,19 @@ impl ResolvedSearch {
     }
 
     /// Checks whether one shard's files may be streamed before the other shards have responded.
-    pub(super) fn is_unordered(&self) -> bool {
+    pub(crate) fn is_unordered(&self) -> bool {
         let is_bounded =
             self.options.max_lines > 0 || self.place.is_some() || self.query.shape.mode.is_some();
         self.options.all && self.sort == Sort::Relevance && !is_bounded && !self.may_read_git
     }
 
     /// Checks whether the response lists groups instead of files.
-    pub(super) fn has_groups(&self) -> bool {
+    pub(crate) fn has_groups(&self) -> bool {
         !matches!(self.query.shape.select, Select::Match | Select::File)
     }
 
     /// Returns the limits on the size of the response.
-    pub(super) fn bounds(&self, max_bytes: usize) -> Bounds {
+    pub(crate) fn bounds(&self, max_bytes: usize) -> Bounds {
         let lines = match self.options.max_lines {
             0 => usize::MAX,
             lines => lines as usize,
@@ -161,14 +160,14 @@ impl ResolvedSearch {
 
     /// Returns the maximum number of files to request from a shard. Pasted locations and rankers
     /// need extra candidates, because the root picks the best ones.
-    pub(super) fn num_candidates(&self) -> u32 {
+    pub(crate) fn num_candidates(&self) -> u32 {
         let of_place = if self.place.is_some() { PLACE_CANDIDATES } else { 0 };
-        let reranked = if self.is_reranked { super::question::NUM_RERANKED } else { 0 };
+        let reranked = if self.is_reranked { NUM_RERANKED } else { 0 };
         self.options.limit.max(of_place).max(reranked).max(self.plugins.num_ranked())
     }
 
     /// Returns the maximum number of files or groups in the response.
-    pub(super) fn limit(&self) -> usize {
+    pub(crate) fn limit(&self) -> usize {
         if self.options.all { usize::MAX } else { self.options.limit as usize }
     }
 }
@@ -180,7 +179,7 @@ fn today() -> u32 {
 
 /// Returns the deadline for parsing the query. The query's own `timeout:` may turn out to be
 /// shorter.
-pub(super) fn parse_deadline(
+pub(crate) fn parse_deadline(
     request: &SearchRequest,
     limits: &RequestLimits,
     now: Instant,
@@ -241,7 +240,7 @@ fn check(
     Err(fault.in_field("q").at(place.start, place.end).hint(hint))
 }
 
-fn resolve_options(
+pub fn resolve_options(
     wanted: SearchOptions,
     limits: &RequestLimits,
 ) -> Result<SearchOptions, CodedError> {
@@ -283,11 +282,12 @@ fn or_default(wanted: u32, default: u32) -> u32 {
     if wanted == 0 { default } else { wanted }
 }
 
-pub(super) fn to_ms(time: Duration) -> u32 {
+/// Converts a duration to the milliseconds of a request option.
+pub fn to_ms(time: Duration) -> u32 {
     u32::try_from(time.as_millis()).unwrap_or(u32::MAX)
 }
 
-pub(super) fn resolve_token(
+pub(crate) fn resolve_token(
     text: &str,
     cluster: &ClusterLimits,
 ) -> Result<VersionToken, CodedError> {
@@ -324,6 +324,8 @@ pub fn request_id(given: String) -> String {
         && given.bytes().all(|byte| byte.is_ascii_graphic());
     if fit { given } else { uuid::Uuid::now_v7().simple().to_string() }
 }
+
+pub(crate) const NUM_RERANKED: u32 = 20;
 
 #[cfg(test)]
 mod tests {

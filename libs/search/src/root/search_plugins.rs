@@ -5,24 +5,24 @@ use ax_proto::search::Advice;
 use std::fmt;
 
 /// Number of top files passed to a ranker.
-pub(super) const RANKED: u32 = 200;
+pub(crate) const RANKED: u32 = 200;
 
 /// The plugins that apply to one search.
 #[derive(Clone, Default)]
-pub(super) struct SearchPlugins {
-    pub(super) rankers: Vec<Slot>,
+pub(crate) struct SearchPlugins {
+    pub(crate) rankers: Vec<Slot>,
     /// The stamp of the installed analysers, if the query uses tags or fields.
-    pub(super) analysers: Option<u64>,
+    pub(crate) analysers: Option<u64>,
 }
 
 impl SearchPlugins {
     /// Returns the number of files to collect for rankers, or zero if no ranker is active.
-    pub(super) fn num_ranked(&self) -> u32 {
+    pub(crate) fn num_ranked(&self) -> u32 {
         if self.rankers.iter().any(|it| it.plugin().is_ok()) { RANKED } else { 0 }
     }
 
     /// Returns a notice if the query uses tags or fields but no analyser is installed.
-    pub(super) fn about_labels(&self) -> Option<Advice> {
+    pub(crate) fn about_labels(&self) -> Option<Advice> {
         let text = "Tags and fields require an analyser plugin, and none is installed: see \
                     docs/guides/plugins/README.md. To search a git tag, use rev:NAME.";
         (self.analysers == Some(0)).then(|| Advice { text: text.to_owned(), query: String::new() })

@@ -4,8 +4,10 @@
 //! A set's name and globs can reveal repositories. A restricted reader therefore sees a set only if
 //! it has a member that they may read, and the replacement must not appear in a response.
 
-use super::{ResolvedSearch, Root};
-use crate::query_parsing;
+use crate::{
+    query_parsing,
+    root::{ResolvedSearch, Root},
+};
 use ax_cluster::Rows;
 use ax_model::{Code, CodedError};
 use ax_proto::{access::RepositorySet, search::Summary};
@@ -25,16 +27,17 @@ const MAX_FILTERS: usize = 16;
 static MATCHERS: LazyLock<Cache<Vec<String>, Arc<Matcher>>> = LazyLock::new(|| Cache::new(256));
 
 /// A query whose sets have been replaced.
-pub(super) struct Expanded {
-    pub(super) query: Arc<Query>,
+pub struct Expanded {
+    /// The query, with `repo:` filters instead of sets.
+    pub query: Arc<Query>,
     /// The text that `query` was parsed from.
-    pub(super) text: String,
+    pub(crate) text: String,
     replacements: Vec<Replacement>,
 }
 
 /// A search as the caller wrote it, before its sets were replaced.
 #[derive(Debug)]
-pub(super) struct Unexpanded {
+pub(crate) struct Unexpanded {
     query: Arc<Query>,
     text: Arc<str>,
     replacements: Vec<Replacement>,
@@ -47,16 +50,26 @@ struct Replacement {
     filter: String,
 }
 
-impl Root {
+/// The sets of repositories that one caller can see.
+pub struct Sets<'a> {
+    root: &'a Root,
+}
+
+impl<'r> Sets<'r> {
+    /// Uses the permissions of `root`, and records gaps in it.
+    pub fn new(root: &'r Root) -> Self {
+        Self { root }
+    }
+
     /// Returns the sets that the caller may use, sorted by name. Do not show their globs to a
     /// restricted reader.
     pub async fn sets(&self) -> Result<Vec<RepositorySet>, CodedError> {
-        let (root, rows) = (self.clone(), self.set_rows()?);
+        let (root, rows) = (self.root.clone(), self.set_rows()?);
         if rows.is_empty() {
             return Ok(Vec::new());
         }
         let listing = blocking(move || {
-            let visible = rows.values().filter(|set| root.is_set_visible(set));
+            let visible = rows.values().filter(|set| Sets::new(&root).is_set_visible(set));
             visible.cloned().collect::<Vec<_>>()
         });
         Ok(listing.await?)
@@ -69,16 +82,16 @@ impl Root {
         name: &str,
     ) -> Result<Option<(RepositorySet, Vec<String>)>, CodedError> {
         let Some(set) = self.set_rows()?.get(name).cloned() else { return Ok(None) };
-        let root = self.clone();
+        let root = self.root.clone();
         let found = blocking(move || {
-            let members = root.readable_members(&set, usize::MAX);
-            root.is_set_visible(&set).then_some((set, members))
+            let members = Sets::new(&root).readable_members(&set, usize::MAX);
+            Sets::new(&root).is_set_visible(&set).then_some((set, members))
         });
         Ok(found.await?)
     }
 
     /// Replaces the sets in a search. Returns other searches unchanged.
-    pub(super) async fn expand_search(
+    pub(crate) async fn expand_search(
         &self,
         search: ResolvedSearch,
     ) -> Result<ResolvedSearch, CodedError> {
@@ -93,7 +106,7 @@ impl Root {
     }
 
     /// Replaces the sets in a query. Returns `None` if it has none.
-    pub(super) fn expand_sets<'a>(
+    pub fn expand_sets<'a>(
         &'a self,
         query: &'a Arc<Query>,
         deadline: Instant,
@@ -104,8 +117,9 @@ impl Root {
                 1..=MAX_FILTERS => {}
                 _ => return Err(too_large()),
             }
-            let (root, query) = (self.clone(), query.clone());
-            let (text, replacements) = blocking(move || root.replace_sets(&query)).await??;
+            let (root, query) = (self.root.clone(), query.clone());
+            let (text, replacements) =
+                blocking(move || Sets::new(&root).replace_sets(&query)).await??;
             // Parse the text as a leaf would, to apply the limits here. An error's span would refer to
             // text that the caller has not written.
             let query = query_parsing::parse(&text, deadline).await.map_err(|fault| {
@@ -129,7 +143,7 @@ impl Root {
     }
 
     fn set_rows(&self) -> Result<Rows<RepositorySet>, CodedError> {
-        match &self.inner.cluster {
+        match self.root.cluster() {
             None => Ok(Rows::default()),
             Some(view) if view.sets.is_loaded() => Ok(view.sets.rows()),
             Some(_) => Err(CodedError::new(
@@ -140,16 +154,19 @@ impl Root {
     }
 
     fn is_set_visible(&self, set: &RepositorySet) -> bool {
-        !set.removed && (self.num_readable().is_none() || !self.readable_members(set, 1).is_empty())
+        !set.removed
+            && (self.root.num_readable().is_none() || !self.readable_members(set, 1).is_empty())
     }
 
     fn readable_members(&self, set: &RepositorySet, limit: usize) -> Vec<String> {
-        let (Some(view), Some(matcher)) = (&self.inner.cluster, compile(set)) else {
+        let (Some(view), Some(matcher)) = (self.root.cluster(), compile(set)) else {
             return Vec::new();
         };
         let registrations = view.registrations.rows();
         let members = registrations.values().filter(|repo| {
-            !repo.removed && matcher.is_match(repo.name.as_bytes()) && self.may_read(&repo.name)
+            !repo.removed
+                && matcher.is_match(repo.name.as_bytes())
+                && self.root.may_read(&repo.name)
         });
         members.take(limit).map(|repo| repo.name.clone()).collect()
     }
@@ -157,7 +174,7 @@ impl Root {
 
 impl ResolvedSearch {
     /// Returns the query with its `set:` filters, for suggestions.
-    pub(super) fn written_query(&self) -> &Query {
+    pub(crate) fn written_query(&self) -> &Query {
         match &self.unexpanded {
             Some(written) => &written.query,
             None => &self.query,
@@ -165,7 +182,7 @@ impl ResolvedSearch {
     }
 
     /// Returns the text with its `set:` filters, for the query log and for plugins.
-    pub(super) fn written_text(&self) -> &str {
+    pub(crate) fn written_text(&self) -> &str {
         match &self.unexpanded {
             Some(written) => &written.text,
             None => &self.text,
@@ -173,7 +190,7 @@ impl ResolvedSearch {
     }
 
     /// Puts the `set:` filters back into the conditions that `explain` reports.
-    pub(super) fn restore_set_names(&self, summary: &mut Summary) {
+    pub(crate) fn restore_set_names(&self, summary: &mut Summary) {
         let Some(written) = &self.unexpanded else { return };
         let segments = summary.explanation.iter_mut().flat_map(|plan| &mut plan.segments);
         for step in segments.flat_map(|segment| &mut segment.steps) {

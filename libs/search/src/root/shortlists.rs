@@ -9,10 +9,10 @@ use super::{
     ResolvedSearch, Root,
     merge::{ShardResult, in_order},
 };
-use crate::peers::ShardReply;
 use ax_model::ShardId;
 use ax_proto::search::Missing;
 use ax_query::{Atom, PatternSyntax, Select, Sort};
+use ax_shard_cache::result_cache::ShardReply;
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::{collections::BTreeMap, time::Duration};
 

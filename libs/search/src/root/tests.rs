@@ -1,7 +1,14 @@
 //! The root over fake leaves: no engine, no network.
 
 use super::*;
-use crate::{peers::ShardNavigateRequest, placement::PlacementRules, response_budget::Reader};
+use crate::{
+    lookups::{Lookups, NavigateOptions},
+    peers::ShardNavigateRequest,
+    placement::PlacementRules,
+    query_parsing,
+    response_budget::Reader,
+    search::{EventStream, Searcher},
+};
 use async_trait::async_trait;
 use ax_proto::search::{
     FileMatch, FileRequest, FileResponse, LeafSummary, ListRequest, ListResponse, NavigateResponse,
@@ -183,7 +190,7 @@ fn root_with_shards(
 /// A stream of every file.
 async fn all_of(root: &Root, reader: Reader) -> EventStream {
     let options = SearchOptions { all: true, ..Default::default() };
-    root.search_stream(request(options), reader).await.unwrap()
+    Searcher::new(root).search_stream(request(options), reader).await.unwrap()
 }
 
 /// Waits until `holds`, letting others work.
@@ -209,14 +216,16 @@ async fn owner_filter_fails_instead_of_returning_unfiltered_files() {
     {
         let root = root(&["a"], &[("a", behaviour)]);
         let request = SearchRequest { query: "needle -owner:@ann".into(), ..Default::default() };
-        assert_eq!(root.search(request).await.unwrap_err().code, code);
+        assert_eq!(Searcher::new(&root).search(request).await.unwrap_err().code, code);
     }
 }
 
 #[tokio::test]
 async fn the_best_of_all_shards_come_first() {
     let root = root(&["a", "b"], &[("a", Behaviour::Well), ("b", Behaviour::Well)]);
-    let answer = root.search(request(SearchOptions { limit: 2, ..Default::default() })).await;
+    let answer = Searcher::new(&root)
+        .search(request(SearchOptions { limit: 2, ..Default::default() }))
+        .await;
     let answer = answer.unwrap();
     let paths: Vec<_> = answer.files.iter().map(|file| file.path.as_str()).collect();
     assert_eq!(paths, ["file-5", "file-4"]);
@@ -230,8 +239,12 @@ async fn the_best_of_all_shards_come_first() {
 async fn one_dead_silent_or_busy_node_costs_nothing_of_the_answer() {
     for behaviour in [Behaviour::Dead, Behaviour::Silent, Behaviour::Busy] {
         let root = root(&["a", "b"], &[("a", behaviour), ("b", Behaviour::Well)]);
-        let summary =
-            root.search(request(SearchOptions::default())).await.unwrap().summary.unwrap();
+        let summary = Searcher::new(&root)
+            .search(request(SearchOptions::default()))
+            .await
+            .unwrap()
+            .summary
+            .unwrap();
         assert!(!summary.partial, "{:?}", summary.missing);
         assert!(summary.shards.iter().all(|answer| answer.node == "b"));
     }
@@ -240,7 +253,12 @@ async fn one_dead_silent_or_busy_node_costs_nothing_of_the_answer() {
 #[tokio::test]
 async fn when_every_member_is_gone_it_answers_alone() {
     let root = root(&["a", "b"], &[("me", Behaviour::Well)]);
-    let summary = root.search(request(SearchOptions::default())).await.unwrap().summary.unwrap();
+    let summary = Searcher::new(&root)
+        .search(request(SearchOptions::default()))
+        .await
+        .unwrap()
+        .summary
+        .unwrap();
     assert!(!summary.partial);
     assert!(summary.shards.iter().all(|answer| answer.node == "me"));
 }
@@ -252,14 +270,14 @@ async fn silence_everywhere_ends_at_the_deadline() {
         &[("a", Behaviour::Silent), ("b", Behaviour::Silent), ("me", Behaviour::Silent)],
     );
     let options = SearchOptions { timeout_ms: 500, ..Default::default() };
-    let fault = root.search(request(options)).await.unwrap_err();
+    let fault = Searcher::new(&root).search(request(options)).await.unwrap_err();
     assert_eq!(fault.code, Code::QueryDeadline);
 }
 
 #[tokio::test]
 async fn a_position_not_reached_fails_the_whole() {
     let root = root(&["a"], &[("a", Behaviour::Behind)]);
-    let fault = root.search(request(SearchOptions::default())).await.unwrap_err();
+    let fault = Searcher::new(&root).search(request(SearchOptions::default())).await.unwrap_err();
     assert_eq!(fault.code, Code::WaitTimedOut);
 }
 
@@ -268,7 +286,8 @@ async fn a_stream_has_every_file_and_one_summary() {
     for all in [false, true] {
         let root = root(&["a"], &[("a", Behaviour::Well)]);
         let options = SearchOptions { all, ..Default::default() };
-        let stream = root.search_stream(request(options), Reader::default()).await.unwrap();
+        let stream =
+            Searcher::new(&root).search_stream(request(options), Reader::default()).await.unwrap();
         let events: Vec<_> = stream.map(|event| event.unwrap().event.unwrap()).collect().await;
         assert_eq!(events.len(), SHARDS as usize + 1);
         let paths: Vec<_> = events.iter().filter_map(path_of).collect();
@@ -298,7 +317,12 @@ async fn a_reader_who_takes_nothing_holds_up_no_shard_and_no_request() {
         })
         .await;
     }
-    let summary = root.search(request(SearchOptions::default())).await.unwrap().summary.unwrap();
+    let summary = Searcher::new(&root)
+        .search(request(SearchOptions::default()))
+        .await
+        .unwrap()
+        .summary
+        .unwrap();
     assert!(!summary.partial);
     for stream in unread {
         let events: Vec<_> = stream.map(|event| event.unwrap().event.unwrap()).collect().await;
@@ -327,7 +351,7 @@ async fn requests_wait_for_a_place_and_only_what_is_beyond_is_refused() {
     let root = root(&["a"], &[("a", Behaviour::Silent), ("me", Behaviour::Silent)]);
     // Cache the parsed query. Otherwise the first poll of a search stops in the parser, before it takes a permit.
     query_parsing::parse("needle", Instant::now() + Duration::from_secs(60)).await.unwrap();
-    let search = || root.search(request(SearchOptions::default()));
+    let search = || Searcher::new(&root).search(request(SearchOptions::default()));
     let mut working = vec![Box::pin(search()), Box::pin(search())];
     for search in &mut working {
         assert!(futures::poll!(search).is_pending());
@@ -337,7 +361,10 @@ async fn requests_wait_for_a_place_and_only_what_is_beyond_is_refused() {
     assert_eq!(search().await.unwrap_err().code, Code::Overloaded);
     drop(waiting);
     let short = SearchOptions { timeout_ms: 50, ..Default::default() };
-    assert_eq!(root.search(request(short)).await.unwrap_err().code, Code::QueryDeadline);
+    assert_eq!(
+        Searcher::new(&root).search(request(short)).await.unwrap_err().code,
+        Code::QueryDeadline
+    );
     working.pop();
     let mut next = Box::pin(search());
     assert!(futures::poll!(&mut next).is_pending());
@@ -349,7 +376,8 @@ async fn names_of_all_shards_are_merged_in_order() {
     let root = root(&["a"], &[("a", Behaviour::Well)]);
     let options = NavigateOptions { limit: 4, ..Default::default() };
     let asked = ax_proto::search::SymbolQuestion { name: "n".into(), ..Default::default() };
-    let found = root.symbols(asked, &ax_engine::Origin::default(), &options).await.unwrap();
+    let found =
+        Lookups::new(&root).symbols(asked, &ax_engine::Origin::default(), &options).await.unwrap();
     let paths: Vec<_> = found.found.iter().map(|symbol| symbol.path.as_str()).collect();
     assert_eq!(paths, ["01.rs", "02.rs", "03.rs", "04.rs"]);
     let Summary { more, partial, shards, version, .. } = found.summary;
@@ -364,7 +392,7 @@ async fn the_deadline_of_a_question_counts_from_when_it_was_asked() {
     let begun = Instant::now().checked_sub(Duration::from_secs(60));
     let options = NavigateOptions { begun, ..Default::default() };
     let asked = ax_proto::search::SymbolQuestion { name: "n".into(), ..Default::default() };
-    match root.symbols(asked, &ax_engine::Origin::default(), &options).await {
+    match Lookups::new(&root).symbols(asked, &ax_engine::Origin::default(), &options).await {
         Ok(found) => assert!(found.summary.elapsed_us >= 60_000_000, "{:?}", found.summary),
         Err(late) => assert_eq!(late.code, Code::QueryDeadline),
     }
@@ -374,11 +402,16 @@ async fn the_deadline_of_a_question_counts_from_when_it_was_asked() {
 async fn names_without_any_shard_are_an_error() {
     let root = root(&["a"], &[("a", Behaviour::Dead)]);
     let asked = ax_proto::search::SymbolQuestion { name: "n".into(), ..Default::default() };
-    let found = root.symbols(asked, &ax_engine::Origin::default(), &Default::default()).await;
+    let found = Lookups::new(&root)
+        .symbols(asked, &ax_engine::Origin::default(), &Default::default())
+        .await;
     assert_eq!(found.unwrap_err().code, Code::ShardUnavailable);
     let options = NavigateOptions { limit: 10_001, ..Default::default() };
     let asked = ax_proto::search::SymbolQuestion { name: "n".into(), ..Default::default() };
-    let refused = root.symbols(asked, &ax_engine::Origin::default(), &options).await.unwrap_err();
+    let refused = Lookups::new(&root)
+        .symbols(asked, &ax_engine::Origin::default(), &options)
+        .await
+        .unwrap_err();
     assert_eq!((refused.code, refused.field.as_str()), (Code::QueryBadValue, "limit"));
 }
 
@@ -386,7 +419,7 @@ async fn names_without_any_shard_are_an_error() {
 async fn shortlists_give_the_full_page_and_only_one_shard_is_asked_again() {
     let root = root_with_shards(16, &[], &[("me", Behaviour::Skewed { slow: None })]);
     let options = SearchOptions { limit: 50, ..Default::default() };
-    let answer = root.search(request(options)).await.unwrap();
+    let answer = Searcher::new(&root).search(request(options)).await.unwrap();
     let paths: Vec<_> = answer.files.iter().map(|file| file.path.clone()).collect();
     let best = (0..30).map(|n| format!("00/{n:02}"));
     let others = (0..2).flat_map(|n| (1..16).map(move |shard| format!("{shard:02}/{n:02}")));
@@ -400,7 +433,7 @@ async fn shortlists_give_the_full_page_and_only_one_shard_is_asked_again() {
 async fn slow_shard_does_not_hold_back_the_second_round() {
     let root = root_with_shards(16, &[], &[("me", Behaviour::Skewed { slow: Some(5) })]);
     let options = SearchOptions { limit: 50, ..Default::default() };
-    let answer = root.search(request(options)).await.unwrap();
+    let answer = Searcher::new(&root).search(request(options)).await.unwrap();
     assert_eq!(answer.files[29].path, "00/29");
     assert!(!answer.summary.unwrap().partial);
 }
@@ -411,7 +444,8 @@ async fn structural_stream_sends_its_best_files_before_any_shard_has_finished() 
     let request =
         SearchRequest { query: "type:structural f($A) lang:go".into(), ..request(options) };
     let root = root(&["me"], &[("me", Behaviour::OnlyPages)]);
-    let first = root.search_stream(request, Reader::default()).await.unwrap().next().await;
+    let first =
+        Searcher::new(&root).search_stream(request, Reader::default()).await.unwrap().next().await;
     let Some(Event::File(file)) = first.unwrap().unwrap().event else { panic!("expected a file") };
     assert_eq!(file.path, "00/00");
 }

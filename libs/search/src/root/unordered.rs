@@ -15,7 +15,7 @@ use futures::{
 const MAX_POLLED: usize = 8;
 
 /// Runs the calls concurrently, and yields their results as they complete.
-pub(super) fn as_they_end<F: Future>(
+pub(crate) fn as_they_end<F: Future>(
     calls: impl ExactSizeIterator<Item = F>,
 ) -> impl Stream<Item = F::Output> {
     if calls.len() > MAX_POLLED {
@@ -28,7 +28,7 @@ pub(super) fn as_they_end<F: Future>(
 
 /// Waits for the first of a few calls to complete, and removes it from `calls`. This is
 /// cancel-safe.
-pub(super) async fn first_done<F: Future + Unpin>(calls: &mut Vec<F>) -> Option<F::Output> {
+pub(crate) async fn first_done<F: Future + Unpin>(calls: &mut Vec<F>) -> Option<F::Output> {
     if calls.is_empty() {
         return None;
     }

@@ -18,13 +18,13 @@ const SEALED: &str = "s.";
 /// The parts of the index that are visible to one caller. Cheap to clone.
 #[derive(Clone)]
 pub struct Visibility {
-    pub(super) readable: Readable,
+    pub(crate) readable: Readable,
     /// The key and the caller-specific purpose string for encrypting version tokens.
     seal: Option<(Encryptor, Arc<str>)>,
     is_concealed: bool,
     /// Whether the results are sent to a model.
-    pub(super) is_for_models: bool,
-    pub(super) audit: Option<Arc<dyn EmbeddingAudit>>,
+    pub(crate) is_for_models: bool,
+    pub(crate) audit: Option<Arc<dyn EmbeddingAudit>>,
 }
 
 impl Visibility {
@@ -124,7 +124,7 @@ impl Root {
 
     /// Decrypts the caller's `wait_for` token. Restricted readers may not send plain tokens, which
     /// would let them probe for positions.
-    pub(super) fn plain_token(&self, shown: &str) -> Result<String, CodedError> {
+    pub(crate) fn plain_token(&self, shown: &str) -> Result<String, CodedError> {
         if shown.is_empty() || !self.visibility.is_concealed && !shown.starts_with(SEALED) {
             return Ok(shown.to_owned());
         }
@@ -142,7 +142,7 @@ impl Root {
         })
     }
 
-    pub(super) fn opened(&self, shown: &str) -> Option<VersionToken> {
+    pub(crate) fn opened(&self, shown: &str) -> Option<VersionToken> {
         let (sealer, purpose) = self.visibility.seal.as_ref()?;
         let bytes = sealer.open(purpose, shown.strip_prefix(SEALED)?)?;
         let (generation, rest) = bytes.split_first_chunk()?;
@@ -156,11 +156,11 @@ impl Root {
 
     /// Prepares a summary for the caller: records its gaps, conceals positions if necessary, and adds
     /// the staleness notice.
-    pub(super) fn shown(&self, mut summary: Summary) -> Summary {
+    pub(crate) fn shown(&self, mut summary: Summary) -> Summary {
         summary = self.detached().with_all_gaps(summary);
         self.record(summary.missing.iter().cloned());
         summary.version = self.encode_token(&summary.version);
-        let text = super::describe_stale(&summary.stale);
+        let text = crate::root::index_state::describe_stale(&summary.stale);
         summary.advice.extend(text.map(|text| Advice { text, query: String::new() }));
         summary.shards.iter_mut().for_each(|answer| self.conceal(answer));
         summary
@@ -168,7 +168,7 @@ impl Root {
 
     /// Hides positions from a restricted reader. Also clears `cached`, which would reveal other
     /// users' queries.
-    pub(super) fn conceal(&self, answer: &mut ShardAnswer) {
+    pub(crate) fn conceal(&self, answer: &mut ShardAnswer) {
         if self.visibility.is_concealed {
             (answer.manifest_version, answer.epoch, answer.position, answer.cached) =
                 (0, 0, 0, false);

@@ -42,11 +42,6 @@ pub(super) fn routes() -> Router<HttpState> {
         .merge(saved::routes())
 }
 
-/// Checks whether the caller may open the first administration page.
-pub(super) fn is_available(call: &CallerContext) -> bool {
-    !call.gate.is_required() || call.caller.rights.scope >= Scope::Operator
-}
-
 /// A group of pages, with one link in the navigation bar.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Section {

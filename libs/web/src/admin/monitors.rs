@@ -21,6 +21,7 @@ use ax_api::{
 use ax_http_api::{CallerContext, HttpState};
 use ax_model::{Code, CodedError};
 use ax_proto::monitors::TargetKind;
+use ax_revisions::MonitorQueries;
 use axum::{Router, response::Response};
 use maud::{Markup, html};
 
@@ -100,7 +101,7 @@ fn preview_form(query: &str) -> Markup {
 
 async fn preview(visit: Visit) -> Result<Response, CodedError> {
     let call = &visit.state;
-    let found = call.root.preview_monitor(visit.query()).await?;
+    let found = MonitorQueries::new(&call.root).preview_monitor(visit.query()).await?;
     let start = html! {
         (heading("Preview of a monitor", &ADD.link(call, "Add this monitor", &found.query)))
         div class="box" {

@@ -7,8 +7,8 @@ use crate::{
     version::{Age, Version},
 };
 use ax_api::history::BlameRangeBody;
-use ax_http_api::history::RepoHistory;
 use ax_model::{Code, CodedError};
+use ax_revisions::RepoHistory;
 use maud::{Markup, html};
 
 /// Fetches the blame, if the request has `blame`.
@@ -23,7 +23,7 @@ pub(crate) async fn fetch(
     let (linked, blob) = (visit.params.text("commit"), visit.params.text("blob"));
     let is_linked = version.age == Age::Present && !linked.is_empty() && blob.is_empty();
     let commit = if is_linked { linked } else { &version.commit };
-    let history = RepoHistory::open(&visit.state, &version.repo.name).await?;
+    let history = RepoHistory::open(&visit.state.root, &version.repo.name).await?;
     let found = history.blame(commit, &version.path).await?;
     if found.blob == version.file.blob {
         return Ok(found.ranges);

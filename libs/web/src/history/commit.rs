@@ -6,15 +6,15 @@ use crate::{
     html::{Name, Text, plural},
 };
 use ax_api::history::DiffBody;
-use ax_http_api::history::{DiffQuery, RepoHistory};
 use ax_model::CodedError;
+use ax_revisions::{DiffQuery, RepoHistory};
 use ax_telemetry::blocking;
 use axum::response::Response;
 use maud::{Markup, html};
 
 /// Shows the commit `rev` of `repo`.
 pub(crate) async fn show(visit: Visit) -> Result<Response, CodedError> {
-    let history = RepoHistory::open(&visit.state, visit.params.required("repo")?).await?;
+    let history = RepoHistory::open(&visit.state.root, visit.params.required("repo")?).await?;
     let [rev, path, cursor] = ["rev", "path", "cursor"].map(|name| visit.params.text(name));
     let found = history.diff(DiffQuery { rev, path, cursor, ..Default::default() }).await?;
     let write = move || {

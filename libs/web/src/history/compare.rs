@@ -6,9 +6,9 @@ use crate::{
     html::{Name, Text, quantity},
 };
 use ax_api::history::DiffBody;
-use ax_http_api::history::{DiffQuery, RepoHistory};
 use ax_model::CodedError;
 use ax_proto::search::Repository;
+use ax_revisions::{DiffQuery, RepoHistory};
 use ax_telemetry::blocking;
 use axum::response::Response;
 use maud::{Markup, html};
@@ -16,7 +16,7 @@ use maud::{Markup, html};
 /// Shows the changes in `rev` since it diverged from `base`, or with `direct`, all differences.
 pub(crate) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let params = &visit.params;
-    let history = RepoHistory::open(&visit.state, params.required("repo")?).await?;
+    let history = RepoHistory::open(&visit.state.root, params.required("repo")?).await?;
     let [base, rev, path, cursor] = ["base", "rev", "path", "cursor"].map(|name| params.text(name));
     let query = DiffQuery { base, rev, path, cursor, merge_base: !params.switch("direct")? };
     let found = if base.is_empty() { None } else { Some(history.diff(query).await) };

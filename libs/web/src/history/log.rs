@@ -2,8 +2,8 @@
 
 use super::commit_list;
 use crate::{Visit, html::file_address, tree};
-use ax_http_api::history::RepoHistory;
 use ax_model::CodedError;
+use ax_revisions::RepoHistory;
 use axum::response::Response;
 use maud::html;
 
@@ -11,7 +11,7 @@ use maud::html;
 pub(crate) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let repo = visit.params.required("repo")?;
     let [path, branch, cursor] = ["path", "branch", "commit"].map(|name| visit.params.text(name));
-    let history = RepoHistory::open(&visit.state, repo).await?;
+    let history = RepoHistory::open(&visit.state.root, repo).await?;
     let log = history.log(branch, path, cursor, 0).await?;
     let body = html! {
         (tree::crumbs(&history.repo, branch, path, "/log"))

@@ -7,7 +7,7 @@ use crate::{
     export, facets,
     html::{Name, address, quantity},
     layout::{self, Tab},
-    results::PAGE,
+    result_links::PAGE,
     suggestions,
 };
 use ax_api::{
@@ -16,8 +16,8 @@ use ax_api::{
 };
 use ax_model::CodedError;
 use ax_proto::search::{Group, Line, SearchRequest, Span};
-use ax_query::{Atom, Expr, HistoryScope, Matcher, Query, Select};
-use ax_search::{excerpt, json::file_body, query_parsing::ParsedText};
+use ax_query::{Atom, Matcher, Query, Select};
+use ax_search::{excerpt, json::file_body, query_parsing::ParsedText, search::Searcher};
 use axum::response::Response;
 use maud::{Markup, html};
 use std::slice;
@@ -32,7 +32,7 @@ pub(crate) async fn show(
     (limit, most): (usize, usize),
 ) -> Result<Response, CodedError> {
     request.options.get_or_insert_default().max_lines_per_file = LINES_PER_COMMIT;
-    let (found, summary) = visit.state.root.first_files(request, limit).await?;
+    let (found, summary) = Searcher::new(&visit.state.root).first_files(request, limit).await?;
     let (typed, from) = (visit.query(), visit.params.number("from", 0)? as usize);
     let has_more = summary.groups.is_empty() && (summary.more || found.len() > limit);
     let mut page: Vec<_> = found.into_iter().take(limit).skip(from).map(file_body).collect();
@@ -153,29 +153,4 @@ fn shortened(line: &LineBody) -> Line {
         &Line { number: line.number, text: line.text.clone(), ranges, cut: line.cut },
         LINE_BYTES,
     )
-}
-
-/// Prepares a query for the tabs. Returns its history setting, if any; the query without that
-/// setting; and the query without its filters on commits as well.
-pub(crate) fn split_query(typed: &str) -> (Option<&'static str>, String, String) {
-    let parsed =
-        ax_query::mentions_history(typed).then(|| ax_query::interpret(typed, &Default::default()));
-    let parsed =
-        parsed.and_then(Result::ok).map(|it| it.query).filter(|it| it.shape.history.is_some());
-    let Some(mut query) = parsed else { return (None, typed.to_owned(), typed.to_owned()) };
-    let kind = if query.shape.history.take() == Some(HistoryScope::Message) {
-        "type:commit"
-    } else {
-        "type:diff"
-    };
-    let text = |members: &[Expr]| {
-        Expr::all(members.to_vec()).map(|expr| Query { expr, ..query.clone() }.to_string())
-    };
-    let mut members = query.expr.clone().into_conjuncts();
-    members.retain(|it| !matches!(it, Expr::Atom(Atom::Fact(any)) if any.wanted.is_none()));
-    let rest = text(&members).unwrap_or_default();
-    members.retain(|it| {
-        !Query::of(it.clone()).atoms().iter().any(|(atom, _)| matches!(atom, Atom::Commit(_)))
-    });
-    (Some(kind), rest, text(&members).unwrap_or_default())
 }

@@ -5,7 +5,8 @@ use super::{
     Connections, LastFailure, TICK, lock_name, polling::PushTimes, registrations::Pending,
 };
 use crate::IngestHandle;
-use ax_cluster::{CONNECTION_TASK_MS, ClusterError, Lock};
+use ax_api::connections::CONNECTION_TASK_MS;
+use ax_cluster::{ClusterError, Lock};
 use ax_coordination::{Expect, LeaseKeeper};
 use ax_hosts::{
     Client, Listing,

@@ -4,8 +4,7 @@
 //! thread then counts the rest for the progress report. That thread also detects an unreadable or
 //! oversized tree long before the emission reaches it.
 
-use super::pipeline::Job;
-use crate::IngestError;
+use crate::{IngestError, emit::job::Job};
 use ax_git::{
     SourceError,
     progress::Progress,

@@ -1,11 +1,8 @@
 //! Builds the versions of a path: one for each distinct content across the branches.
 
 use super::contents::{Contents, Raw};
-use crate::{
-    Filtered, IngestError,
-    content::{Decoding, Policy, Unfiltered, Withheld},
-    plan::Unreadable,
-};
+use crate::{IngestError, plan::Unreadable};
+use ax_content::{Decoding, Filtered, Policy, Unfiltered, Withheld};
 use ax_git::{
     SourceError,
     generated::is_generated,

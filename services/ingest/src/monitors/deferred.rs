@@ -8,7 +8,7 @@ use super::{
     detect::{self, Effort},
     parse_heads, submit,
 };
-use crate::{Deps, IngestConfig, IngestError, history};
+use crate::{Deps, IngestConfig, IngestError};
 use ax_git::SourceError;
 use ax_model::{RepoName, RepositoryFacts};
 use ax_proto::cluster::{DeferredPush, IngestCheckpoint, Registration};
@@ -113,7 +113,7 @@ impl Check {
     /// Opens the repository. Blocking.
     fn open(self) -> Result<Push, IngestError> {
         let Self { config, registration, facts, push, .. } = self;
-        let repo = history::open(&config.data_dir, &registration.name, &registration.source)
+        let repo = ax_git_service::open(&config.data_dir, &registration.name, &registration.source)
             .ok_or_else(|| SourceError::Corrupt("the repository cannot be opened".to_owned()))?;
         let recorded = push.before.unwrap_or_default();
         let [before, after] = [&recorded.heads, &push.after]

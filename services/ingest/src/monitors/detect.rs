@@ -1,10 +1,10 @@
 //! Finds the events of one push. All functions block.
 
 use super::{ActiveMonitors, Push, catalogue::ParsedMonitor, short_id};
-use crate::history::{Changes, CommitReader, Comparison, unlimited_graph};
 use ax_cluster::monitors::{Event, derive_id};
 use ax_engine::{CommitMatcher, CommitSource, SearchOptions, Stop, Trigrams};
 use ax_git::tree_diff::git_path;
+use ax_git_service::{Changes, CommitReader, Comparison, unlimited_graph};
 use ax_history::{Graph, HistoryError, MovedCommit};
 use ax_model::{CodedError, now_ms};
 use ax_proto::{

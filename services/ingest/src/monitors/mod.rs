@@ -15,8 +15,9 @@ pub use catalogue::ActiveMonitors;
 pub(crate) use catalogue::MonitorCatalogue;
 pub(crate) use deferred::DeferredPushes;
 
-use crate::{Deps, Filter, IngestError};
+use crate::{Deps, IngestError};
 use ax_cluster::monitors::Event;
+use ax_content::Filter;
 use ax_git::source::Snapshot;
 use ax_history::Head;
 use ax_model::{ContentHash, RepositoryFacts};

@@ -342,7 +342,7 @@ impl Scheduler {
     }
 
     /// Takes a repository for background work, unless it is busy, failing or has a waiting push,
-/// or an import is running.
+    /// or an import is running.
     /// It is not due until [`Self::give_back`].
     pub fn borrow(&mut self, name: &str) -> bool {
         let is_importing = self.queues[2..].iter().any(|queue| queue.running > 0);

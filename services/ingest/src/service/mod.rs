@@ -17,13 +17,14 @@ mod trace;
 pub use handle::IngestHandle;
 
 use crate::{
-    Deps, Filter, IngestConfig, IngestError,
+    Deps, IngestConfig, IngestError,
     known_registrations::KnownRegistrations,
     ports::Claim,
     registration_diff::RegistrationDiff,
     scheduler::{Ended, Lane, Lanes, Scheduler},
     sync::{Capacity, Worker},
 };
+use ax_content::Filter;
 use ax_git::{
     source::{Mirror, SourceLocation},
     watcher::Watcher,

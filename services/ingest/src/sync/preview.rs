@@ -16,8 +16,8 @@ use super::{
 use crate::{
     IngestConfig, IngestError,
     plan::{self, Known, Step},
-    purged_blobs,
 };
+use ax_content::purged_blobs;
 use ax_git::source::directory::DirectorySource;
 use ax_model::now_ms;
 use ax_telemetry::try_blocking;

@@ -1,12 +1,7 @@
 //! Derives the options for reading a repository from its registration.
 
 use crate::IngestConfig;
-use ax_git::{
-    SourceConfig,
-    progress::Phase,
-    source::{GitRepo, SnapshotOptions},
-    state::Limits,
-};
+use ax_git::{SourceConfig, progress::Phase, source::SnapshotOptions, state::Limits};
 use ax_proto::cluster::Registration;
 use std::path::Path;
 
@@ -35,7 +30,7 @@ pub(super) fn phase(source: &str, remote: bool, clones: bool) -> Phase {
     match remote {
         true if clones => Phase::Cloning,
         true => Phase::Fetching,
-        false if GitRepo::looks_like_one(Path::new(source)) => Phase::Diffing,
+        false if ax_common::git::is_repository(Path::new(source)) => Phase::Diffing,
         false => Phase::Scanning,
     }
 }

@@ -1,27 +1,28 @@
 //! Keeps one repository in sync, and holds its open source and last emitted state.
 
-use super::history::{HistoryIndex, Scope};
 use super::{
     control::Control,
     deps::Deps,
     emission::{Emission, Emitted},
-    emptied, incomplete,
+    emptied,
+    history::{HistoryIndex, Scope},
+    incomplete,
     last_sync::{Fingerprint, LastSync, Unchanged, watch},
     removal::{drop_folders, remove},
     report::{Outcome, SyncReport},
     source_options::{phase, snapshot_options, source_config},
     takeover::Takeover,
 };
-use crate::monitors::{DeferredPushes, Push, branch_selection};
 use crate::{
     IngestConfig, IngestError, checkpoint,
+    monitors::{DeferredPushes, Push, branch_selection},
     plan::{self, Known, Step},
-    purged_blobs,
 };
+use ax_content::purged_blobs;
 use ax_git::{
     SourceError,
     progress::Phase,
-    source::{GitRepo, Mirror, Snapshot, Source, SourceLocation, directory::DirectorySource},
+    source::{Mirror, Snapshot, Source, SourceLocation, directory::DirectorySource},
     state::RepositoryState,
     tree_diff::read_verified,
 };
@@ -259,7 +260,7 @@ impl Worker {
             matches!(SourceLocation::parse(&registration.source), Ok(SourceLocation::Remote(_)));
         let clones = remote && Mirror::is_fresh(&config.data_dir, &name, &registration.source);
         let path = Path::new(&registration.source);
-        let is_folder = !remote && !GitRepo::looks_like_one(path);
+        let is_folder = !remote && !ax_common::git::is_repository(path);
         let is_new_folder = is_folder && DirectorySource::is_fresh(&config.data_dir, &name, path);
         if clones || is_new_folder {
             control.progress.begin();
@@ -427,7 +428,7 @@ impl Worker {
     ) -> Result<(), IngestError> {
         let filter = &config.filter;
         // A new repository has no checkpoint, but needs the same filters as the other repositories.
-        for used in [crate::UsedFilters::of(before), deps.records.used_filters().await?] {
+        for used in [ax_content::UsedFilters::of(before), deps.records.used_filters().await?] {
             filter.require_none_lost(&used).map_err(IngestError::Filter)?;
         }
         match (before, snapshot.totals) {

@@ -5,7 +5,7 @@ use crate::{
     history_search::{paths, request},
     support::{Fixture, Repo},
 };
-use ax_ingest::{Filtered, TextFilter};
+use ax_content::{Filtered, TextFilter};
 use ax_model::{CodedError, SkipReason};
 use ax_proto::{
     cluster::{PurgeStart, PurgedContent, PurgedPath},

@@ -1,7 +1,8 @@
 //! History must not reveal purged or filtered text, dropped commits, or unindexed branches.
 
 use crate::support::{Fixture, Repo};
-use ax_ingest::{Filtered, TextFilter, history, memory::NUM_REFS_READ};
+use ax_content::{Filtered, TextFilter};
+use ax_git_service::NUM_REFS_READ;
 use ax_model::{CodedError, SkipReason};
 use ax_proto::{
     cluster::{PurgedContent, PurgedPath},
@@ -17,7 +18,7 @@ pub fn read(
 ) -> Result<HistoryResponse, CodedError> {
     let Fixture { config, registration, .. } = fixture;
     let request = HistoryRequest { repo: registration.name.clone(), part: part.into(), ..request };
-    history::read(&config.data_dir, registration, &request, &config.filter)
+    ax_git_service::read(&config.data_dir, registration, &request, &config.filter)
 }
 
 pub fn id(repo: &Repo, revision: &str) -> String {

@@ -2,7 +2,6 @@
 
 use crate::support::{Fixture, Repo, eventually};
 use ax_git::{source::GitRepo, watcher::Watcher};
-use ax_ingest::history;
 use ax_model::Code;
 use ax_proto::search::{HistoryPart, HistoryRequest};
 use std::time::Duration;
@@ -36,7 +35,7 @@ async fn reftable_repository_is_indexed_watched_and_has_history() {
         ..Default::default()
     };
     let (config, registration) = (&fixture.config, &fixture.registration);
-    let read = || history::read(&config.data_dir, registration, &request, &config.filter);
+    let read = || ax_git_service::read(&config.data_dir, registration, &request, &config.filter);
     assert_eq!(read().unwrap().text, "2");
     repo.git(&["tag", "-a", "-m", "release", "v1", "topic"]);
     repo.git(&["branch", "-D", "topic"]);

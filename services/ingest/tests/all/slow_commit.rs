@@ -1,7 +1,8 @@
 //! A commit that takes long to compare does not delay pushes.
 
 use crate::support::{Fixture, Repo, eventually};
-use ax_ingest::{Control, Filtered, TextFilter, Worker};
+use ax_content::{Filtered, TextFilter};
+use ax_ingest::{Control, Worker};
 use ax_model::CodedError;
 use bytes::Bytes;
 use std::sync::{

@@ -3,6 +3,7 @@
 use crate::support::*;
 use ax_proto::search::PathQuestion;
 use ax_query_node::QueryNode;
+use ax_search::lookups::Lookups;
 use http::StatusCode;
 
 async fn shop() -> (Corpus, QueryNode) {
@@ -45,7 +46,7 @@ async fn paths_of_a_branch_are_listed_across_all_shards() {
             "main/ze\u{301}",
         ),
     ] {
-        let found = node.root().paths(question.clone()).await.unwrap().found;
+        let found = Lookups::new(&node.root()).paths(question.clone()).await.unwrap().found;
         let paths: Vec<_> = found.into_iter().map(|it| it.path).collect();
         assert_eq!(paths.join(" "), expected, "{question:?}");
     }

@@ -4,7 +4,8 @@ use crate::support::*;
 use ax_model::Offset;
 use ax_proto::search::{SearchRequest, search_client::SearchClient, search_event::Event};
 use ax_query_node::{QueryConfig, QueryNode};
-use ax_search::{hedge::HedgeRule, peers::Peer, shards::ShardError};
+use ax_search::{hedge::HedgeRule, peers::Peer, search::Searcher};
+use ax_shard_cache::shards::ShardError;
 use futures::StreamExt;
 use std::time::Duration;
 
@@ -85,11 +86,13 @@ async fn when_a_node_is_killed_the_answer_is_complete_at_once() {
     config.hedge = HedgeRule::fixed(Duration::from_secs(3600));
     let root = corpus.start(config).await;
     root.peers().set_members(vec![a.peer(), b.peer()]);
-    let summary = root.root().search(asking("needle")).await.unwrap().summary.unwrap();
+    let summary =
+        Searcher::new(&root.root()).search(asking("needle")).await.unwrap().summary.unwrap();
     assert_eq!(nodes_of(&summary), ["a", "b"], "both are asked");
     a.kill();
     for _ in 0..5 {
-        let summary = root.root().search(asking("needle")).await.unwrap().summary.unwrap();
+        let summary =
+            Searcher::new(&root.root()).search(asking("needle")).await.unwrap().summary.unwrap();
         assert!(!summary.partial, "{:?}", summary.missing);
         assert_eq!((summary.num_files, nodes_of(&summary)), (u64::from(SHARDS), vec!["b"]));
     }
@@ -141,7 +144,8 @@ async fn unresponsive_node_is_hedged_and_then_tried_last() {
     let mute = Peer { id: "mute".into(), grpc: address, weight: 1, draining: false };
     root.peers().set_members(vec![mute.clone(), b.peer()]);
     for _ in 0..12 {
-        let summary = root.root().search(asking("needle")).await.unwrap().summary.unwrap();
+        let summary =
+            Searcher::new(&root.root()).search(asking("needle")).await.unwrap().summary.unwrap();
         assert!(!summary.partial, "{:?}", summary.missing);
         assert_eq!(summary.num_files, u64::from(SHARDS));
     }
@@ -160,7 +164,8 @@ async fn a_shard_that_cannot_be_read_is_named() {
         std::fs::write(file.unwrap().path(), b"no manifest").unwrap();
     }
     let node = QueryNode::start(corpus.config("solo"), corpus.deps()).await.unwrap();
-    let summary = node.root().search(asking("needle")).await.unwrap().summary.unwrap();
+    let summary =
+        Searcher::new(&node.root()).search(asking("needle")).await.unwrap().summary.unwrap();
     assert!(summary.partial);
     let missing: Vec<_> = summary.missing.iter().map(|m| (m.shard, m.code.as_str())).collect();
     assert_eq!(missing, [(2, "AX-S003")]);
@@ -184,7 +189,7 @@ async fn a_caller_sees_its_own_write() {
     let mut waiting = asking("needle");
     waiting.wait_for = "g1.0:2".into();
     let root = node.root().clone();
-    let search = tokio::spawn(async move { root.search(waiting).await });
+    let search = tokio::spawn(async move { Searcher::new(&root).search(waiting).await });
     corpus.write(0, &[("r", "b.txt", "needle\n")]).await;
     let answer = search.await.unwrap().unwrap();
     assert_eq!(answer.files.len(), 2);
@@ -209,7 +214,7 @@ async fn responses_are_monotonic_and_never_mix_versions() {
     let reader = tokio::spawn(async move {
         let (mut last, mut answers) = (0, 0);
         while !*stopped.borrow_and_update() {
-            let answer = root.search(asking("version")).await.unwrap();
+            let answer = Searcher::new(&root).search(asking("version")).await.unwrap();
             let shard = answer.summary.unwrap().shards[0].clone();
             assert!(shard.manifest_version >= last, "{} after {last}", shard.manifest_version);
             last = shard.manifest_version;

@@ -3,7 +3,7 @@
 use crate::support::*;
 use ax_model::now_ms;
 use ax_query_node::{QueryConfig, QueryNode};
-use ax_search::scrub::ScrubRules;
+use ax_shard_cache::scrub::ScrubRules;
 use ax_store::Link;
 use serde_json::Value;
 use std::{

@@ -3,6 +3,7 @@
 use crate::support::*;
 use ax_proto::search::{SearchOptions, SearchRequest};
 use ax_query_node::QueryNode;
+use ax_search::search::Searcher;
 use serde_json::{Value, json};
 
 async fn two_shards() -> (Corpus, QueryNode) {
@@ -109,7 +110,7 @@ async fn bypassed_cache_is_neither_read_nor_written() {
     let options = SearchOptions { no_cache: true, ..Default::default() };
     let request =
         SearchRequest { query: "needle".into(), options: Some(options), ..Default::default() };
-    let summary = node.root().search(request).await.unwrap().summary.unwrap();
+    let summary = Searcher::new(&node.root()).search(request).await.unwrap().summary.unwrap();
     assert!(summary.shards.iter().all(|shard| !shard.cached));
 }
 

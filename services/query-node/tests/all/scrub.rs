@@ -2,7 +2,7 @@
 //! answers correctly, without a restart.
 
 use crate::support::*;
-use ax_search::scrub::ScrubRules;
+use ax_shard_cache::scrub::ScrubRules;
 use std::{
     fs::{self, OpenOptions},
     os::unix::fs::FileExt as _,

@@ -3,6 +3,7 @@
 
 pub mod admin;
 pub mod backends;
+pub mod commands;
 pub mod coordinator;
 mod data_folder;
 mod deferred_coordination;

@@ -1,6 +1,6 @@
 //! Sets up a server process: telemetry, signal handling and the async runtime.
 
-use super::{RoleArgs, protection, resolve_config, shutdown};
+use super::{protection, shutdown};
 use ax_config::Config;
 use ax_coordination::LeaseKeeper;
 use ax_model::{Code, CodedError};
@@ -21,38 +21,6 @@ pub struct Started {
     pub telemetry: Telemetry,
     /// A token that is cancelled by the first SIGTERM or SIGINT.
     pub shutdown: CancellationToken,
-}
-
-/// Runs `ax ingest`.
-pub fn run_ingest(args: &RoleArgs) -> ExitCode {
-    run_role(args, "ingest", super::ingest::run)
-}
-
-/// Runs `ax indexer`.
-pub fn run_indexer(args: &RoleArgs) -> ExitCode {
-    run_role(args, "indexer", super::indexer::run)
-}
-
-/// Runs `ax coordinator`.
-pub fn run_coordinator(args: &RoleArgs) -> ExitCode {
-    run_role(args, "coordinator", super::coordinator::run)
-}
-
-/// Runs `ax query`.
-pub fn run_query(args: &RoleArgs) -> ExitCode {
-    run_role(args, "query", super::query::run)
-}
-
-/// Loads the configuration for the role `name`, and runs `work`.
-fn run_role<F>(args: &RoleArgs, name: &str, work: impl FnOnce(Started) -> F) -> ExitCode
-where
-    F: Future<Output = Result<(), CodedError>>,
-{
-    let config = ax_config::load(args.config.as_deref(), ax_config::variables());
-    match config.and_then(|config| resolve_config(config, name)) {
-        Ok(config) => run(config, name, work),
-        Err(fault) => refuse(&fault),
-    }
 }
 
 /// Runs `work` on a new runtime. On failure, prints the error with its hint and returns status 2.

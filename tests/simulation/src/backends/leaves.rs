@@ -10,8 +10,9 @@ use ax_proto::search::{FileRequest, FileResponse, ListRequest, ListResponse, Nav
 use ax_search::{
     grpc_error::LeafError,
     leaf::Leaf,
-    peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},
+    peers::{Leaves, Peer, ShardNavigateRequest, ShardSearch},
 };
+use ax_shard_cache::result_cache::ShardReply;
 use std::time::{Duration, Instant};
 use tokio_util::task::AbortOnDropHandle;
 

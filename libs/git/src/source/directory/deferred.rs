@@ -15,11 +15,11 @@
 use super::{
     files::Summary,
     listing::{ListingReader, ListingWriter},
-    scan::disk,
     tree_store,
 };
 use crate::{
     SourceError,
+    source::directory::files::disk,
     state::Totals,
     tree_diff::{OdbTrees, TreeMode, Trees},
 };

@@ -16,9 +16,12 @@ mod deferred;
 mod files;
 mod ignore;
 mod listing;
+mod live_files;
 mod scan;
 
-pub use files::{LiveFiles, Read, UNREADABLE, id_of_size};
+pub use live_files::LiveFiles;
+
+pub use files::{Read, UNREADABLE, id_of_size};
 
 use super::{
     Snapshot, SnapshotOptions,

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     SourceError,
     progress::Progress,
-    source::selection::Notes,
+    source::{directory::files::disk, selection::Notes},
     state::Totals,
     tree_diff::{TreeEntry, TreeMode},
 };
@@ -305,9 +305,4 @@ fn children(dir: &Path) -> Vec<(BString, PathBuf, Metadata)> {
         gix::objs::tree::name_order(a, a_meta.is_dir(), b, b_meta.is_dir())
     });
     children
-}
-
-/// Converts an I/O error on the listing.
-pub fn disk(error: std::io::Error) -> SourceError {
-    SourceError::Disk(error.to_string())
 }

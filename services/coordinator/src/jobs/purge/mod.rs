@@ -52,7 +52,7 @@ pub(crate) async fn run(
     wanted: &Purge,
     progress: &Progress,
 ) -> Result<Outcome, CodedError> {
-    let wanted = &ax_cluster::normalize_purge(wanted)?;
+    let wanted = &ax_api::purge::normalize_purge(wanted)?;
     let unavailable = |why| CodedError::new(Code::LogUnavailable, why);
     let open = jobs.open_log.as_ref();
     let open = open.ok_or_else(|| unavailable("this coordinator has no change stream".into()))?;

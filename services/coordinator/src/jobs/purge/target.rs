@@ -1,8 +1,7 @@
 //! Determines which file versions a purge erases. This module does no I/O.
 
-use ax_cluster::{
-    MAX_PURGED, PurgeStart, PurgedContent, PurgedPath, is_within, jobs::Purge, purged_blobs,
-};
+use ax_api::purge::{MAX_PURGED, is_within, purged_blobs};
+use ax_cluster::{PurgeStart, PurgedContent, PurgedPath, jobs::Purge};
 use ax_model::{BlobId, Code, CodedError, DocKey, RepoName};
 use std::collections::{BTreeMap, BTreeSet};
 

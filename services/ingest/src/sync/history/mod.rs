@@ -17,7 +17,7 @@ pub(super) use slice::delete_commits;
 use super::{Control, Deps, SyncReport, last_sync::LastSync};
 use crate::{IngestConfig, IngestError, Progress, ports::StoredCheckpoint};
 use ax_history::MovedCommit;
-use ax_model::CodedError;
+use ax_model::{Code, CodedError};
 use ax_proto::cluster::{HistoryCheckpoint, HistoryProgress, IngestCheckpoint, Registration};
 use std::time::{Duration, Instant};
 use turn::Turn;
@@ -151,4 +151,9 @@ impl Saved {
             (last_sync.version, last_sync.revision) = (value.version, Some(revision));
         }
     }
+}
+
+fn open(config: &IngestConfig, registration: &Registration) -> Result<gix::Repository, CodedError> {
+    let repo = ax_git_service::open(&config.data_dir, &registration.name, &registration.source);
+    repo.ok_or_else(|| CodedError::new(Code::NoHistory, "the source is not a git repository"))
 }

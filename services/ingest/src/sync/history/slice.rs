@@ -1,13 +1,14 @@
 //! Reads the next commits of the newest pass, and encodes them for the change stream.
 
-use super::{Backlog, Failure, Scope, slow_commit::SlowCommit, turn::open};
+use super::{Backlog, Failure, Scope, slow_commit::SlowCommit};
 use crate::{
     IngestConfig, IngestError,
     emit::{Appender, Budget, Outgoing, RecordMaker},
-    history::{CommitReader, Comparison, unlimited_graph},
     monitors::parse_heads,
     ports::BlobSink,
+    sync::history::open,
 };
+use ax_git_service::{CommitReader, Comparison, unlimited_graph};
 use ax_history::{Graph, Head, MovedCommit, moved_commits};
 use ax_model::{BlobId, CodedError, Content, FileKind, FileVersion};
 use ax_proto::cluster::{HistoryCheckpoint, HistoryHead, Registration};
@@ -30,7 +31,7 @@ use tokio::{
 /// The time after which a slice starts no further commit.
 const SLICE_TIME: Duration = Duration::from_millis(500);
 /// The time after which a slice abandons its commit, so that the repository can be polled.
-const MAX_SLICE_TIME: Duration = Duration::from_secs(2);
+const MAX_SLICE_TIME: Duration = Duration::from_secs(1);
 /// The time for which a push's own commits are not interrupted. One push often causes several notifications.
 const PUSH_GRACE: Duration = Duration::from_millis(200);
 const SLICE_BYTES: u64 = 8 << 20;
@@ -92,7 +93,10 @@ impl Slice {
                 let changes = if let Some(slow) =
                     backlog.slow.as_mut().filter(|slow| slow.id == commit.id)
                 {
-                    let Some(changes) = slow.wait(must_end) else { break };
+                    let Some(changes) = slow.wait(|| must_end() || began.elapsed() >= SLICE_TIME)
+                    else {
+                        break;
+                    };
                     backlog.slow = None;
                     changes
                 } else {
@@ -100,7 +104,11 @@ impl Slice {
                     // An interrupted comparison can lack files.
                     if must_end() {
                         if self.scope == Scope::Backlog {
-                            backlog.slow = Some(SlowCommit::start(&self, heads.clone(), commit));
+                            backlog.slow = Some(SlowCommit::start(
+                                (&self.config, &self.registration, &self.permits),
+                                heads.clone(),
+                                commit,
+                            ));
                         }
                         break;
                     }

@@ -1,13 +1,14 @@
 //! Compares a large commit outside the repository's steps, so that pushes need not wait for it.
 
-use super::{slice::Slice, turn::open};
-use crate::history::{Changes, CommitReader, Comparison, unlimited_graph};
+use crate::{IngestConfig, sync::history::open};
+use ax_git_service::{Changes, CommitReader, Comparison, unlimited_graph};
 use ax_history::{Head, MovedCommit};
 use ax_model::{Code, CodedError};
+use ax_proto::cluster::Registration;
 use ax_telemetry::{Priority, in_background};
 use gix::ObjectId;
-use std::time::Duration;
-use tokio::runtime::Handle;
+use std::{sync::Arc, time::Duration};
+use tokio::{runtime::Handle, sync::Semaphore};
 use tokio_util::{
     sync::{CancellationToken, DropGuard},
     task::AbortOnDropHandle,
@@ -24,9 +25,13 @@ pub(super) struct SlowCommit {
 }
 
 impl SlowCommit {
-    pub fn start(slice: &Slice, heads: Vec<Head>, commit: &MovedCommit) -> Self {
-        let (config, registration) = (slice.config.clone(), slice.registration.clone());
-        let (id, branches, permits) = (commit.id, commit.after.clone(), slice.permits.clone());
+    pub fn start(
+        (config, registration, permits): (&IngestConfig, &Registration, &Arc<Semaphore>),
+        heads: Vec<Head>,
+        commit: &MovedCommit,
+    ) -> Self {
+        let (config, registration) = (config.clone(), registration.clone());
+        let (id, branches, permits) = (commit.id, commit.after.clone(), permits.clone());
         let token = CancellationToken::new();
         let _cancel = token.clone().drop_guard();
         let compare = move || {

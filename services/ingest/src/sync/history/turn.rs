@@ -6,15 +6,15 @@ use super::{
 };
 use crate::{
     Control, Deps, IngestConfig, IngestError, Progress, checkpoint,
-    content::ContentReader,
     emit::{Appender, RecordMaker},
-    history::{self, unlimited_graph},
     ports::StoredCheckpoint,
-    sync::takeover::Takeover,
+    sync::{history::open, takeover::Takeover},
     watermarks::Watermarks,
 };
+use ax_content::ContentReader;
 use ax_git::SourceError;
-use ax_model::{Code, CodedError, ContentHash, RepoName, VersionToken, now_ms};
+use ax_git_service::unlimited_graph;
+use ax_model::{CodedError, ContentHash, RepoName, VersionToken, now_ms};
 use ax_proto::cluster::{HistoryCheckpoint, HistoryPass, IngestCheckpoint, Registration};
 use ax_telemetry::{Priority, blocking, in_background};
 use futures::FutureExt as _;
@@ -244,12 +244,4 @@ fn inspect(
         state.passes.iter().flat_map(|pass| parsed(&pass.heads)).chain(parsed(&state.heads));
     let has_old_heads = heads.all(|(_, id)| repo.has_object(id));
     Ok(Inspection { stamp: ContentHash::of(&settings).stamp(), has_old_heads, is_shallow })
-}
-
-pub(super) fn open(
-    config: &IngestConfig,
-    registration: &Registration,
-) -> Result<gix::Repository, CodedError> {
-    let repo = history::open(&config.data_dir, &registration.name, &registration.source);
-    repo.ok_or_else(|| CodedError::new(Code::NoHistory, "the source is not a git repository"))
 }

@@ -9,8 +9,9 @@ use ax_proto::search::{
 use ax_search::{
     grpc_error::LeafError,
     leaf::Leaf,
-    peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},
+    peers::{Leaves, Peer, ShardNavigateRequest, ShardSearch},
 };
+use ax_shard_cache::result_cache::ShardReply;
 use std::time::Instant;
 
 const ANN: Who<'static> = Who::Person("ann", "web");

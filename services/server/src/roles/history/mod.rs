@@ -104,11 +104,11 @@ impl History for Local {
         let checkpoint =
             checkpoint.ok_or_else(|| unavailable("the repository has not been imported yet"))?;
         filter
-            .require_none_lost(&ax_ingest::UsedFilters::of([&checkpoint.value]))
+            .require_none_lost(&ax_content::UsedFilters::of([&checkpoint.value]))
             .map_err(|fault| unavailable(fault.message))?;
         blocking(move || {
             let _turn = turn;
-            ax_ingest::history::read(&data_dir, &registration, &request, &filter)
+            ax_git_service::read(&data_dir, &registration, &request, &filter)
         })
         .await?
     }

@@ -5,8 +5,8 @@ mod report;
 
 use ax_cluster::Cluster;
 use ax_config::Config;
+use ax_content::{Filter, Filtered, TextFilter};
 use ax_engine::Analysers;
-use ax_ingest::{Filter, Filtered, TextFilter};
 use ax_model::CodedError;
 use ax_plugins::{Compiler, HostSettings, Plugins, State, World};
 use ax_store::Store;

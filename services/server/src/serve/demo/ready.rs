@@ -8,6 +8,7 @@ use ax_cluster::{Cluster, IngestProgress};
 use ax_model::VersionToken;
 use ax_proto::search::SearchOptions;
 use ax_query_node::QueryNode;
+use ax_search::search::Searcher;
 use std::time::Duration;
 
 /// The server starts anyway after this time, and `ax status` then shows the cause of the delay.
@@ -33,7 +34,11 @@ pub(crate) async fn wait_until_indexed(cluster: &Cluster, node: &QueryNode, path
 async fn is_indexed(cluster: &Cluster, node: &QueryNode, names: &[&str]) -> Option<bool> {
     let root = node.root();
     // A symbol search is partial while definitions are still being extracted.
-    let summary = root.search_auxiliary("sym:main", SearchOptions::default()).await.ok()?.summary?;
+    let summary = Searcher::new(&root)
+        .search_auxiliary("sym:main", SearchOptions::default())
+        .await
+        .ok()?
+        .summary?;
     let searched: VersionToken = summary.version.parse().ok()?;
     for name in names {
         let progress = cluster.get::<IngestProgress>(name).await.ok()??.value;

@@ -109,11 +109,16 @@ async fn review_follows_re_exports_and_omits_unused_private_names() {
         ("pay/__init__.py", "from .api import charge, kept\n"),
         ("pay/api.py", &define("charge kept moved _used _unused")),
         ("pay/test.py", &define("fake_card test_card")),
-        ("pay/tests/cards.py", &define("expired")),
+        ("pay/tests/cards.py", &define("expired setup")),
     ];
     let pay = repository(folder.path(), "pay", &files).await;
     let imports = "from pay import charge\nfrom pay.api import kept, moved, _used\nfrom pay.test import fake_card\nfrom pay.tests.cards import expired\n";
-    let shop = repository(folder.path(), "shop", &[("cart.py", imports)]).await;
+    let shop = repository(
+        folder.path(),
+        "shop",
+        &[("cart.py", imports), ("app.py", "import pay\n\ndef run(app):\n    app.setup()\n")],
+    )
+    .await;
     pay.git(&["checkout", "-qb", "topic"]).await.unwrap();
     pay.write("pay/__init__.py", "from .core import kept\n").unwrap();
     pay.write("pay/api.py", format!("from .core import kept\n{}", define("charge"))).unwrap();
