@@ -26,7 +26,7 @@ mod words;
 
 pub use analysers::{AnalysedFile, Analyser, Analysers};
 pub use ax_syntax::RULES_VERSION;
-pub use builder::{SegmentBuilder, languages::check_names, reuse::KnownSegment};
+pub use builder::{SegmentBuilder, reuse::KnownSegment};
 pub use error::EngineError;
 pub use layout::on_demand::Pager;
 pub use merge::{
@@ -39,10 +39,11 @@ pub use navigate::{
 };
 pub use rank::file_role::is_test_path;
 pub use search::{
-    file_search::{FileSearch, UnindexedFile, UnindexedHit},
+    file_search::{FileSearch, UnindexedHit},
     history::{CommitMatcher, CommitPrefilter, CommitSource, HistoryOutcome, Trigrams},
     structure::structural_pattern,
     unindexed::matching_lines,
+    validate::check_names,
 };
 pub use segment::{Segment, StoredText, repositories::repository_to_proto};
 pub use snapshot::{
@@ -54,6 +55,7 @@ pub use snapshot::{
 pub use types::{
     BuildOptions, BuiltSegment, Doc, Extraction, FileHit, FileView, GroupBy, GroupCount, LiveDoc,
     LongSearchCallback, Result, SearchOptions, SearchOutcome, SkippedDoc, Stats, Stop, Texts,
+    UnindexedFile,
     explain::{ExplainedSegment, Explanation, PlannedPattern, Signal, Step},
     lines::{LineHit, Lines, unpack_lines},
     ranking_parameters::{Parameter, ParameterError, RankingParameters},

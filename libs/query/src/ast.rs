@@ -1,8 +1,8 @@
 //! The syntax tree of a query.
 
 use crate::{
-    FactFilter, KindFilter, LabelFilter, Matcher, OutputOptions, Pattern, SizeRange,
-    span::QuerySpan,
+    Fact, FactFilter, Filter, KindFilter, Matcher, OutputOptions, Pattern, PropertyFilter,
+    SearchMode, span::QuerySpan,
 };
 
 /// A parsed query. `Display` prints its canonical form, which parses to an equal query.
@@ -56,14 +56,10 @@ pub enum Atom {
         /// Filters that the symbol's kind must all satisfy (`symkind:`).
         kinds: Vec<KindFilter>,
     },
-    /// The file's size is within the range (`size:`).
-    Size(SizeRange),
-    /// The repository's CODEOWNERS file assigns the file to an owner (`owner:`).
-    Owner(crate::OwnerFilter),
+    /// A property of the file matches (`size:`, `owner:` and others).
+    Property(PropertyFilter),
     /// The repository's metadata matches (`archived:`, `fork:`, `public:`, `visibility:`).
     Fact(FactFilter),
-    /// An analyser attached a matching tag or field to the file (`tag:`, `field.NAME:`).
-    Label(LabelFilter),
     /// In a history search, the commit matches (`author:`, `message:`, `before:` and others).
     Commit(crate::CommitFilter),
 }
@@ -108,11 +104,39 @@ impl Query {
         found
     }
 
+    /// Returns the first filter that `mode` cannot evaluate.
+    pub fn unsupported_filter(&self, mode: SearchMode) -> Option<Filter> {
+        self.atoms()
+            .into_iter()
+            .map(|(atom, _)| atom.filter())
+            .find(|filter| !filter.supports(mode))
+    }
+
     /// Checks whether the query has a non-negated pattern that can match file content. A query
     /// without one only lists files.
     pub fn has_text(&self) -> bool {
         let is_text = |atom: &Atom| matches!(atom, Atom::Text { .. } | Atom::Sym { .. });
         self.atoms().into_iter().any(|(atom, negated)| !negated && is_text(atom))
+    }
+}
+
+impl Atom {
+    /// Returns the filter that expresses this condition. For a bare pattern, that is `content:`.
+    pub fn filter(&self) -> Filter {
+        match self {
+            Self::Text { .. } => Filter::Content,
+            Self::Repo(matcher) if matcher.set_name().is_some() => Filter::Set,
+            Self::Repo(_) => Filter::Repo,
+            Self::File(_) => Filter::File,
+            Self::Lang(_) => Filter::Lang,
+            Self::Branch(_) => Filter::Branch,
+            Self::Sym { .. } => Filter::Sym,
+            Self::Property(property) => property.filter(),
+            Self::Fact(FactFilter { fact: Fact::Archived, .. }) => Filter::Archived,
+            Self::Fact(FactFilter { fact: Fact::Fork, .. }) => Filter::Fork,
+            Self::Fact(FactFilter { fact: Fact::Public, .. }) => Filter::Public,
+            Self::Commit(condition) => condition.filter(),
+        }
     }
 }
 

@@ -55,6 +55,6 @@ fn join_alternatives(names: &[&str]) -> String {
 pub(crate) fn out_of_range(filter: Filter, accepted: &str, span: &Range<usize>) -> QueryError {
     let message = format!("{}: must be {accepted}", filter.name());
     let hint =
-        format!("for example, {}; to search for the text, put it in quotes", filter.example());
+        format!("for example, {}; to search for the text, put it in quotes", filter.row().example);
     QueryError::new(BadValue, span.clone(), message).hint(hint)
 }

@@ -68,8 +68,9 @@ impl Display for Atom {
         match self {
             Atom::Text { pattern, field: Field::Either } => write!(f, "{pattern}"),
             Atom::Text { pattern, field: Field::Content } => write!(f, "content:{pattern}"),
-            Atom::Repo(matcher) if matcher.set_name().is_some() => write!(f, "set:{matcher}"),
-            Atom::Repo(matcher) => write!(f, "repo:{matcher}"),
+            Atom::Repo(matcher) | Atom::Branch(matcher) => {
+                write!(f, "{}:{matcher}", self.filter().name())
+            }
             Atom::File(matcher) => match matcher.to_string().strip_prefix("./") {
                 Some(rest) => write!(f, "file:.\\/{rest}"), // otherwise it would parse as a rooted path
                 None => write!(f, "file:{matcher}"),
@@ -78,17 +79,14 @@ impl Display for Atom {
                 f.write_str("lang:")?;
                 literal(f, &lang.name)
             }
-            Atom::Branch(matcher) => write!(f, "branch:{matcher}"),
             Atom::Sym { pattern, kinds } if kinds.is_empty() => write!(f, "sym:{pattern}"),
             Atom::Sym { pattern, kinds } => {
                 write!(f, "(sym:{pattern}")?;
                 kinds.iter().try_for_each(|kind| write!(f, " symkind:{}", kind.names.join(",")))?;
                 f.write_char(')')
             }
-            Atom::Size(range) => write!(f, "size:{range}"),
-            Atom::Owner(filter) => write!(f, "{filter}"),
+            Atom::Property(filter) => write!(f, "{filter}"),
             Atom::Fact(filter) => write!(f, "{filter}"),
-            Atom::Label(filter) => write!(f, "{filter}"),
             Atom::Commit(filter) => write!(f, "{filter}"),
         }
     }

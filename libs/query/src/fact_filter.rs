@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_repository_of_which_nothing_is_known_is_none_of_all_this() {
+    fn unknown_metadata_is_treated_as_false() {
         let unknown = RepositoryFacts::default();
         for fact in [Fact::Archived, Fact::Fork, Fact::Public] {
             let holds = |wanted| FactFilter { fact, wanted }.holds(&unknown);

@@ -3,7 +3,7 @@
 //! The filters exist only in a query that selects history. Elsewhere, text such as `message:/x/`
 //! must keep its meaning, so the parser looks for the setting before it starts.
 
-use crate::{Matcher, QueryError, QueryErrorKind::BadValue, quote::quoted};
+use crate::{Filter, Matcher, QueryError, QueryErrorKind::BadValue, Setting, quote::quoted};
 use ax_common::dates;
 use std::{fmt, ops::Range};
 
@@ -47,23 +47,15 @@ pub struct TimeFilter {
     date: String,
 }
 
-/// The meaning of a history filter's name.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum FilterName {
-    Field(CommitField),
-    Time { is_before: bool },
-}
-
-impl FilterName {
-    pub(crate) fn find(name: &str) -> Option<Self> {
-        Some(match name.to_ascii_lowercase().as_str() {
-            "author" => Self::Field(CommitField::Author),
-            "committer" => Self::Field(CommitField::Committer),
-            "message" | "msg" | "m" => Self::Field(CommitField::Message),
-            "before" | "until" => Self::Time { is_before: true },
-            "after" | "since" => Self::Time { is_before: false },
-            _ => return None,
-        })
+impl CommitFilter {
+    pub(crate) fn filter(&self) -> Filter {
+        match self {
+            Self::Field(CommitField::Author, _) => Filter::Author,
+            Self::Field(CommitField::Committer, _) => Filter::Committer,
+            Self::Field(CommitField::Message, _) => Filter::Message,
+            Self::Time(TimeFilter { is_before: true, .. }) => Filter::Before,
+            Self::Time(TimeFilter { is_before: false, .. }) => Filter::After,
+        }
     }
 }
 
@@ -92,9 +84,9 @@ pub fn mentions_history(text: &str) -> bool {
     let words = text.split(|c: char| c.is_whitespace() || matches!(c, '(' | ')'));
     words.filter_map(|word| word.split_once(':')).any(|(name, value)| {
         let value = value.trim_matches(|c: char| !c.is_alphabetic()).to_ascii_lowercase();
-        match name.to_ascii_lowercase().as_str() {
-            "type" | "t" => matches!(value.as_str(), "commit" | "diff"),
-            "select" => value.starts_with("commit.diff."),
+        match Filter::find(name) {
+            Some(Filter::Setting(Setting::Type)) => matches!(value.as_str(), "commit" | "diff"),
+            Some(Filter::Setting(Setting::Select)) => value.starts_with("commit.diff."),
             _ => false,
         }
     })
@@ -119,14 +111,10 @@ impl fmt::Display for HistoryScope {
 
 impl fmt::Display for CommitFilter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:", self.filter().name())?;
         match self {
-            Self::Field(CommitField::Author, value) => write!(f, "author:{value}"),
-            Self::Field(CommitField::Committer, value) => write!(f, "committer:{value}"),
-            Self::Field(CommitField::Message, value) => write!(f, "message:{value}"),
-            Self::Time(TimeFilter { is_before, date }) => {
-                f.write_str(if *is_before { "before:" } else { "after:" })?;
-                quoted(f, date)
-            }
+            Self::Field(_, value) => value.fmt(f),
+            Self::Time(time) => quoted(f, &time.date),
         }
     }
 }

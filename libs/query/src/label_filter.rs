@@ -63,10 +63,10 @@ pub(crate) fn field_name_len(text: &str) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Atom, Expr, Limits, parse};
+    use crate::{Atom, Expr, Limits, PropertyFilter, parse};
 
     #[test]
-    fn labels_match_whole_or_by_their_beginning_in_any_case() {
+    fn label_matches_exactly_or_by_prefix_ignoring_case() {
         for (text, label, expected) in [
             ("tag:web", "tag:web", true),
             ("TAG:Wéb", "tag:wÉB", true),
@@ -82,19 +82,24 @@ mod tests {
             ("field.a-1:\"x: y\"", "field.a-1:x: y", true),
         ] {
             let query = parse(text, &Limits::default()).unwrap();
-            let Expr::Atom(Atom::Label(filter)) = &query.expr else { panic!("{text}") };
+            let Expr::Atom(Atom::Property(PropertyFilter::Label(filter))) = &query.expr else {
+                panic!("{text}")
+            };
             assert_eq!(filter.holds(label), expected, "{text} {label}");
             assert_eq!(parse(&query.to_string(), &Limits::default()).unwrap(), query, "{text}");
         }
     }
 
     #[test]
-    fn code_that_only_looks_so_is_text() {
+    fn code_that_resembles_a_label_filter_is_text() {
         for text in
             ["tag: latest", "field.name: string", "field.kind::Text", "field.a.b:c", "field.:c"]
         {
             let query = parse(text, &Limits::default()).unwrap();
-            assert!(query.atoms().iter().all(|(it, _)| matches!(it, Atom::Text { .. })), "{text}");
+            assert!(
+                query.atoms().iter().all(|(atom, _)| matches!(atom, Atom::Text { .. })),
+                "{text}"
+            );
         }
     }
 }

@@ -3,7 +3,9 @@
 //! Such a query has exactly one bare pattern, its **subject**. Filters, including `content:`, keep
 //! their usual meaning.
 
-use crate::{Atom, Expr, Field, Pattern, PatternSyntax, Query, QueryError, QueryErrorKind};
+use crate::{
+    Atom, Expr, Field, Filter, Pattern, PatternSyntax, Query, QueryError, QueryErrorKind, Setting,
+};
 use std::{fmt, ops::Range};
 
 const MAX_SUBJECT_BYTES: usize = 4096;
@@ -72,9 +74,10 @@ impl Mode {
         text.split_inclusive(char::is_whitespace).find_map(|word| {
             end += word.len();
             let (name, value) = word.trim_end().split_once(':')?;
-            let mode = match (&*name.to_ascii_lowercase(), &*value.to_ascii_lowercase()) {
-                ("type" | "t", "question") => Self::Question,
-                ("type" | "t", "structural") => Self::Structural,
+            Filter::find(name).filter(|filter| *filter == Filter::Setting(Setting::Type))?;
+            let mode = match &*value.to_ascii_lowercase() {
+                "question" => Self::Question,
+                "structural" => Self::Structural,
                 _ => return None,
             };
             Some((mode, [&text[..end - word.len()], &text[end..]].concat().trim().to_owned()))

@@ -1,12 +1,12 @@
 //! The raw syntax tree: a query as written, before its patterns are compiled.
 
 use crate::{
-    Field, LabelFilter, LangFilter, Limits, MatcherSyntax, QueryError,
+    Field, LangFilter, Limits, MatcherSyntax, PropertyFilter, QueryError,
     QueryErrorKind::{Regex, TooLarge},
     fact_filter::FactFilter,
     pattern::{BadRegex, ParsedRegex},
     scanner::RegexLiteral,
-    values::{KindFilter, SizeRange},
+    values::KindFilter,
 };
 use std::ops::Range;
 
@@ -27,10 +27,8 @@ pub(crate) enum RawAtom {
     /// A `symkind:` filter and its span. [`crate::rewrite::apply_settings`] moves it into the
     /// patterns that it restricts.
     SymKind(KindFilter, Range<usize>),
-    Size(SizeRange),
-    Owner(crate::OwnerFilter),
+    Property(PropertyFilter),
     Fact(FactFilter),
-    Label(LabelFilter),
     Repo(RawMatcher),
     File(RawMatcher),
     Branch(RawMatcher),

@@ -3,16 +3,14 @@
 //! This crate does not know the members of a set. The filter is parsed as a repository filter that
 //! matches nothing, and the query node replaces it with [`Query::with_set`] before it searches.
 //!
-//! `set` is not in the table of filter names, because it is common in code. It starts a filter only
-//! before a valid name, so `set:1` and `set:fn,` remain pasted text, and `get:` is not a typo of it.
+//! `set` is common in code, so it starts a filter only before a valid name: `set:1` remains text.
 //! Between braces or square brackets, as in `{ set:handler }`, it is pasted text too.
 
 use crate::glob::rooted_glob_to_regex;
-use crate::raw::{RawAtom, RawExpr, RawMatcher};
+use crate::raw::RawMatcher;
 use crate::scanner::{RegexLiteral, Scanner};
 use crate::{Atom, Expr, Matcher, MatcherSyntax, Query};
 
-const PREFIX: &str = "set:";
 const MAX_NAME_BYTES: usize = 64;
 
 /// The regex of a set that has not been replaced. No character follows the end of a name.
@@ -25,14 +23,9 @@ pub fn is_set_name(name: &str) -> bool {
         && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
 }
 
-/// Checks whether `filter:value` selects a set.
-pub(crate) fn is_filter(filter: &str, value: &str) -> bool {
-    filter.eq_ignore_ascii_case("set") && is_set_name(value)
-}
-
 /// Checks whether the scanner, which is at the filter name `filter`, is at a set.
 pub(crate) fn is_at(scanner: &Scanner<'_>, filter: &str) -> bool {
-    is_filter(filter, first_word(&scanner.rest()[filter.len() + 1..])) && !is_in_brackets(scanner)
+    is_set_name(first_word(&scanner.rest()[filter.len() + 1..])) && !is_in_brackets(scanner)
 }
 
 fn is_in_brackets(scanner: &Scanner<'_>) -> bool {
@@ -53,14 +46,13 @@ fn bracket_balance(text: &str) -> i32 {
         .sum()
 }
 
-/// Reads the filter that [`is_at`] has found.
-pub(crate) fn read(scanner: &mut Scanner<'_>) -> RawExpr {
-    let start = scanner.pos + PREFIX.len();
-    let name = first_word(&scanner.rest()[PREFIX.len()..]);
+/// Reads the value of the filter that [`is_at`] has found.
+pub(crate) fn read(scanner: &mut Scanner<'_>) -> RawMatcher {
+    let start = scanner.pos;
+    let name = first_word(scanner.rest());
     scanner.pos = start + name.len();
     let value = RegexLiteral::plain(name.to_ascii_lowercase(), start..scanner.pos);
-    let matcher = RawMatcher { value, syntax: MatcherSyntax::Set, literal_too: false };
-    RawExpr::Atom(RawAtom::Repo(matcher))
+    RawMatcher { value, syntax: MatcherSyntax::Set, literal_too: false }
 }
 
 fn first_word(text: &str) -> &str {

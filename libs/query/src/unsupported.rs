@@ -5,7 +5,7 @@ use crate::QueryErrorKind::Unavailable;
 use crate::filter::Filter;
 use crate::matcher::guess_syntax;
 use crate::scanner::Word;
-use crate::{MatcherSyntax, QueryError};
+use crate::{MatcherSyntax, QueryError, SearchMode};
 
 const NO_COMMITS: &str = "commits need a history search";
 const SEARCH_HISTORY: &str =
@@ -33,13 +33,6 @@ const FILTERS: &[(&str, &str, &str)] = &[
         "regular expressions do not need a filter",
         "put the regular expression between slashes: /regex/",
     ),
-    ("author", NO_COMMITS, SEARCH_HISTORY),
-    ("committer", NO_COMMITS, SEARCH_HISTORY),
-    ("before", NO_COMMITS, SEARCH_HISTORY),
-    ("until", NO_COMMITS, SEARCH_HISTORY),
-    ("after", NO_COMMITS, SEARCH_HISTORY),
-    ("since", NO_COMMITS, SEARCH_HISTORY),
-    ("message", NO_COMMITS, SEARCH_HISTORY),
     ("index", "all searches use the index", "remove it"),
     ("org", BY_NAME, "write repo:NAME/"),
     ("user", BY_NAME, "write repo:NAME/"),
@@ -100,9 +93,15 @@ const PREDICATES: &[(Filter, &[&str], &str, &str)] = &[
     ),
 ];
 
-/// Returns the reason and hint for a filter from another search engine, or `None` for any other
-/// name. `rest` is the query text starting at the filter's value.
+/// Returns the reason and hint for a filter that needs a history search or another search engine.
+/// `rest` is the query text starting at the filter's value.
 pub(crate) fn find_filter(name: &str, rest: &str) -> Option<(&'static str, String)> {
+    // Short aliases such as `m:` and `msg:` are more likely to be pasted code.
+    if name.len() > 3
+        && Filter::find(name).is_some_and(|filter| !filter.supports(SearchMode::Index))
+    {
+        return Some((NO_COMMITS, SEARCH_HISTORY.to_owned()));
+    }
     let quoted = rest.strip_prefix('"').and_then(|rest| rest.split_once('"'));
     let value = match quoted {
         Some((text, _)) if text.contains(char::is_whitespace) => &rest[..text.len() + 2],

@@ -10,6 +10,7 @@ use crate::{
 use ax_engine::Origin;
 use ax_model::CodedError;
 use ax_proto::search::SymbolQuestion;
+use ax_query::{Completion, Filter, FilterRow};
 use ax_search::{
     lookups::{Lookups, NavigateOptions},
     root::{Root, sets::Sets},
@@ -21,25 +22,6 @@ use std::time::Duration;
 /// Maximum number of suggestions shown.
 const SHOWN: usize = 6;
 
-/// The name and description of each filter, and its values if it has only a few.
-const FILTERS: &[(&str, &str, &str)] = &[
-    ("repo", "filter by repository", ""),
-    ("file", "filter by file path", ""),
-    ("lang", "filter by language", ""),
-    ("branch", "filter by branch", "HEAD"),
-    ("sym", "symbol definitions", ""),
-    ("symkind", "symbol kind", "function method class struct enum trait interface constant type"),
-    ("content", "match contents, not paths", ""),
-    ("case", "case sensitivity", "yes no"),
-    ("sort", "sort order", "recency path size"),
-    ("select", "result type", "repo file lang"),
-    ("size", "file size", ">100k <10k"),
-    ("archived", "archived repositories", "no only"),
-    ("fork", "forks", "no only"),
-    ("set", "named set of repositories", ""),
-    ("owner", "owner in CODEOWNERS", "*"),
-];
-
 /// The replacement text, its label and its description.
 type Suggestion = (String, String, String);
 
@@ -48,15 +30,24 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let (root, word) = (&visit.state.root, visit.query().to_lowercase());
     let (minus, word) = word.split_at(usize::from(word.starts_with('-')));
     let found = match word.split_once(':') {
-        Some(("repo" | "r", part)) => repositories(root, part).await?,
-        Some(("set", part)) => sets(root, part).await?,
-        Some(("lang" | "language" | "l", part)) => languages(part),
-        Some(("sym" | "symbol", part)) => names(root, "sym:", part).await,
-        Some(_) => filters(word),
+        Some((name, part)) => match Filter::find(name).map(Filter::row) {
+            Some(row) => match row.completion {
+                Completion::Repositories => repositories(root, part).await?,
+                Completion::Sets => sets(root, part).await?,
+                Completion::Languages => languages(part),
+                Completion::SymbolNames => names(root, "sym:", part).await,
+                Completion::Values(values) => {
+                    let values =
+                        values.iter().filter(|value| value.to_lowercase().starts_with(part));
+                    values.map(|value| described(format!("{name}:{value}"), row)).collect()
+                }
+            },
+            None => Vec::new(),
+        },
         None => [filters(word), names(root, "", word).await].concat(),
     };
     Ok(layout::part(html! {
-        @for (value, shown, kind) in found.iter().filter(|it| it.0 != visit.query()).take(SHOWN) {
+        @for (value, shown, kind) in found.iter().filter(|(value, ..)| value != visit.query()).take(SHOWN) {
             li role="option" data-value={ (minus) (Name(value)) } {
                 (Name(shown)) " " small { (Name(kind)) }
             }
@@ -64,19 +55,26 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     }))
 }
 
+/// Suggests each filter by the first of its names that starts with `word`.
 fn filters(word: &str) -> Vec<Suggestion> {
-    let each = FILTERS.iter().flat_map(|(name, meaning, values)| {
-        let values = if word.contains(':') { values } else { "" };
-        values.split(' ').map(move |value| (format!("{name}:{value}"), meaning))
-    });
-    each.filter(|(text, _)| text.starts_with(word))
-        .map(|(text, meaning)| (text.clone(), text, meaning.to_string()))
-        .collect()
+    let suggest = |row: &FilterRow| {
+        let name =
+            row.names.iter().find(|name| name.starts_with(word) && !name.ends_with(".NAME"))?;
+        Some(described(format!("{name}:"), row))
+    };
+    Filter::ALL.iter().filter_map(|filter| suggest(filter.row())).collect()
+}
+
+fn described(text: String, row: &FilterRow) -> Suggestion {
+    (text.clone(), text, row.help.to_owned())
 }
 
 async fn repositories(root: &Root, part: &str) -> Result<Vec<Suggestion>, CodedError> {
     let best = root.best_repositories(part.trim_start_matches('^'), SHOWN as u32).await?;
-    Ok(best.into_iter().map(|it| (repo_filter(&it.name), it.name, "repository".into())).collect())
+    Ok(best
+        .into_iter()
+        .map(|repo| (repo_filter(&repo.name), repo.name, "repository".into()))
+        .collect())
 }
 
 async fn sets(root: &Root, part: &str) -> Result<Vec<Suggestion>, CodedError> {
@@ -88,10 +86,15 @@ async fn sets(root: &Root, part: &str) -> Result<Vec<Suggestion>, CodedError> {
 fn languages(part: &str) -> Vec<Suggestion> {
     let named = ax_syntax::find_language(part);
     let all = ax_syntax::languages().iter();
-    let mut all: Vec<_> =
-        all.filter(|it| named == Some(it) || it.name.to_lowercase().starts_with(part)).collect();
-    all.sort_by_key(|it| (!it.has_definitions(), named != Some(it)));
-    all.iter().map(|it| (lang_filter(it.name), it.name.into(), "language".into())).collect()
+    let mut all: Vec<_> = all
+        .filter(|language| {
+            named == Some(language) || language.name.to_lowercase().starts_with(part)
+        })
+        .collect();
+    all.sort_by_key(|language| (!language.has_definitions(), named != Some(language)));
+    all.iter()
+        .map(|language| (lang_filter(language.name), language.name.into(), "language".into()))
+        .collect()
 }
 
 async fn names(root: &Root, filter: &str, part: &str) -> Vec<Suggestion> {
@@ -109,7 +112,9 @@ async fn names(root: &Root, filter: &str, part: &str) -> Vec<Suggestion> {
     found.dedup_by(|a, b| a.name == b.name);
     found
         .into_iter()
-        .map(|it| (format!("{filter}{}", ax_query::Pattern::text(&it.name)), it.name, it.kind))
+        .map(|symbol| {
+            (format!("{filter}{}", ax_query::Pattern::text(&symbol.name)), symbol.name, symbol.kind)
+        })
         .collect()
 }
 
@@ -118,12 +123,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_suggested_value_is_valid() {
-        for (name, _, values) in FILTERS {
-            for value in values.split(' ').map(|it| if it.is_empty() { "c" } else { it }) {
-                let query = ax_query::parse(&format!("sym:x {name}:{value}"), &Default::default());
-                ax_engine::check_names(&query.unwrap()).unwrap();
-            }
+    fn filters_are_completed_by_name_or_alias() {
+        for (word, expected) in [("rev", "rev:"), ("typ", "type:"), ("fil", "file:")] {
+            assert_eq!(filters(word)[0].0, expected);
         }
+        assert_eq!(filters("field"), []);
     }
 }

@@ -56,7 +56,8 @@ pub fn codeowners(data: &[u8]) {
         let owners = ax_query::owners_of_paths(location, text, &[path]);
         let rules = ax_query::owner_rules(location, text, "*");
         let expr = query.with_owner_rules(&[("r", "*", &rules)]).expr;
-        let ax_query::Expr::Atom(ax_query::Atom::Owner(anyone)) = expr else { unreachable!() };
+        let ax_query::Expr::Atom(ax_query::Atom::Property(filter)) = expr else { unreachable!() };
+        let ax_query::PropertyFilter::Owner(anyone) = filter else { unreachable!() };
         assert!(anyone.holds("r", path.as_bytes()) || owners.is_empty(), "{owners:?}");
     }
 }

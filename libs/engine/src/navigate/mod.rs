@@ -10,7 +10,6 @@
 //! with the more likely one first (see [`Origin::distance`]). `ax-resolve` builds on these
 //! lookups to tell such symbols apart.
 
-mod condition;
 mod definition_filter;
 mod imports;
 mod lazy_sort;

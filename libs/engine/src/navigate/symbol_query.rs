@@ -2,7 +2,7 @@
 
 use crate::builder::languages;
 use ax_model::RepositoryFacts;
-use ax_query::{Atom, Expr, FactFilter, Matcher, Pattern, Query};
+use ax_query::{Atom, Expr, FactFilter, Matcher, Pattern, Query, SearchMode};
 use ax_syntax::Kind;
 
 /// The name to find.
@@ -30,8 +30,8 @@ pub struct SymbolQuery<'q> {
     pub(super) languages: Vec<String>,
     /// The kinds to find; `None` for all.
     pub(super) kinds: Option<Vec<Kind>>,
-    /// All other conditions.
-    pub(super) rest: Vec<&'q Expr>,
+    /// The query and its other conditions, if it has any.
+    pub(super) rest: Option<(&'q Query, Vec<&'q Expr>)>,
 }
 
 impl<'q> SymbolQuery<'q> {
@@ -45,7 +45,7 @@ impl<'q> SymbolQuery<'q> {
             files: Vec::new(),
             languages: Vec::new(),
             kinds: None,
-            rest: Vec::new(),
+            rest: None,
         }
     }
 
@@ -76,20 +76,14 @@ impl<'q> SymbolQuery<'q> {
     /// Converts a query that has a required `sym:` term and no text patterns. Returns `None` for
     /// any other query.
     pub fn of(query: &'q Query) -> Option<Self> {
-        if query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Text { .. })) {
+        if query.shape.history.is_some() || query.unsupported_filter(SearchMode::Symbols).is_some()
+        {
             return None;
         }
-        let members = match &query.expr {
-            Expr::And(members) => members.as_slice(),
-            one => std::slice::from_ref(one),
-        };
         let mut found: Option<Self> = None;
         let (mut repos, mut facts, mut rest) = (Vec::new(), Vec::new(), Vec::new());
-        if query.shape.history.is_some() {
-            return None;
-        }
         let (mut files, mut of_languages) = (Vec::new(), Vec::new());
-        for member in members {
+        for member in query.conjuncts() {
             let Expr::Atom(atom) = member else {
                 rest.push(member);
                 continue;
@@ -107,17 +101,10 @@ impl<'q> SymbolQuery<'q> {
                     rest.push(member);
                 }
                 Atom::Lang(filter) => of_languages.push(languages::canonical(&filter.name)),
-                Atom::Sym { .. }
-                | Atom::Text { .. }
-                | Atom::Branch(_)
-                | Atom::Owner(_)
-                | Atom::Commit(_)
-                | Atom::Size(_)
-                | Atom::Label(_) => {
-                    rest.push(member);
-                }
+                _ => rest.push(member),
             }
         }
+        let rest = (!rest.is_empty()).then_some((query, rest));
         found.map(|found| Self { repos, facts, files, rest, languages: of_languages, ..found })
     }
 }
@@ -132,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn one_name_and_filters_are_read_and_nothing_else() {
+    fn symbol_query_needs_a_required_name_and_no_text() {
         for text in [
             "sym:a",
             "sym:a sym:b size:>1k -file:x",

@@ -2,7 +2,6 @@
 
 use super::{
     NameClass, Origin, SymbolName, SymbolQuery,
-    condition::{self, Defined},
     definition_filter::DefinitionFilter,
     facts, is_allowed, is_on,
     name_search::{MatchedName, NameRank, NameSearch},
@@ -12,9 +11,9 @@ use super::{
 use crate::{
     Result, Snapshot, Stop,
     scheduling::{activity::SEARCHES, cores::CORES},
-    search::path_filter::PathFilter,
+    search::{definition_matcher::DefinitionMatcher, path_filter::PathFilter},
     snapshot::LiveSegment,
-    symbols::DefinitionLocation,
+    symbols::{DefinitionLocation, QualifierChecker},
 };
 use ax_query::QualifiedName;
 use std::ops::ControlFlow;
@@ -133,29 +132,28 @@ impl Snapshot {
             SymbolName::Exact(_) => None,
         };
         let name =
-            qualified.as_ref().map_or(query.name, |it| SymbolName::Matching(it.candidates()));
+            qualified.as_ref().map_or(query.name, |name| SymbolName::Matching(name.candidates()));
         let (names, scorer) = (NameSearch::new(&name)?, ProximityScorer::new(origin));
         let num = query.files.len();
         let files = query.files.iter().map(|matcher| PathFilter::new(matcher, num));
         let files = files.collect::<Result<Vec<_>>>()?;
-        let mut rest =
-            query.rest.iter().map(|expr| condition::compile(expr)).collect::<Result<Vec<_>>>()?;
-        if let Some(qualified) = &qualified {
-            rest.push(condition::qualifier_condition(qualified.clone()));
-        }
+        let rest =
+            query.rest.as_ref().map(|(query, rest)| DefinitionMatcher::new(query, rest, stop));
+        let mut rest = rest.transpose()?;
+        let mut qualifiers = qualified.clone().map(QualifierChecker::new);
         let (mut answers, mut candidates) = (Vec::new(), Vec::new());
         for part in &self.parts {
             let filter = DefinitionFilter::new(part, query, &files, stop)?;
             let mut collector = DefinitionCollector::new(&filter, &scorer);
             names.each(&part.segment.symbols, &filter, stop, |number, name| {
                 let passes = |place: &DefinitionLocation| {
-                    let defined = Defined { part, place, name: &name.name };
-                    for holds in &rest {
-                        if !holds(&defined)? || stop.is_due() {
-                            return Ok(false);
-                        }
+                    if let Some(rest) = &mut rest
+                        && (!rest.matches(part, &name.name, place)? || stop.is_due())
+                    {
+                        return Ok(false);
                     }
-                    Ok(true)
+                    let Some(qualifiers) = &mut qualifiers else { return Ok(true) };
+                    Ok(qualifiers.matches(&part.segment, &name.name, place)? && !stop.is_due())
                 };
                 if collector.add(number, answers.len(), passes)? {
                     answers.push(name);
@@ -170,7 +168,7 @@ impl Snapshot {
         candidates.sort_by(|a, b| rank(a).cmp(&rank(b)).then_with(|| a.rank.cmp(&b.rank)));
         let more = candidates.len() > limit;
         candidates.truncate(limit);
-        candidates.iter().for_each(|it| it.part.segment.request_with_marks(it.place.doc));
+        candidates.iter().for_each(|found| found.part.segment.request_with_marks(found.place.doc));
         let symbols = candidates.into_iter().map(|of| of.symbol(&answers[of.name]));
         let mut symbols = symbols.collect::<Result<Vec<_>>>()?;
         symbols.sort_by(|a, b| Symbol::order(a, b, origin)); // the order in which the root merges shards
@@ -209,7 +207,7 @@ impl<'a, 'q> DefinitionCollector<'a, 'q> {
         &mut self,
         number: u32,
         name: usize,
-        passes: impl Fn(&DefinitionLocation) -> Result<bool>,
+        mut passes: impl FnMut(&DefinitionLocation) -> Result<bool>,
     ) -> Result<bool> {
         let part = self.filter.part();
         let mut places = part.segment.symbols.places(number)?;

@@ -1,8 +1,9 @@
 //! Selects the documents in a segment that may match, using only filters and trigrams.
 
 use super::{
-    compile::{Plan, PlanNode, RepoAtom, TextAtom},
+    compile::{Condition, Plan, PlanNode, RepoAtom, TextAtom},
     finder::FinderCache,
+    properties,
 };
 use crate::{
     EngineError, Result, Step, Stop,
@@ -92,7 +93,9 @@ impl SegmentPlan {
             let holds = |(i, name): (usize, &String)| {
                 late = late || (i % NAMES_PER_CHECK == NAMES_PER_CHECK - 1 && stop.is_due());
                 match atom {
-                    _ if late || part.mask.as_ref().is_some_and(|it| !it.repos.has(i as u32)) => {
+                    _ if late
+                        || part.mask.as_ref().is_some_and(|mask| !mask.repos.has(i as u32)) =>
+                    {
                         false
                     }
                     RepoAtom::Name(matcher) => matcher.is_match(name.as_bytes()),
@@ -167,34 +170,32 @@ impl CandidateSelector<'_> {
                 }
                 Ok(Found { docs: rest, exact: found.exact })
             }
-            PlanNode::Commit(_) => Ok(filtered(within, |_| false)),
+            PlanNode::Filter(Condition::Commit(_)) => Ok(filtered(within, |_| false)),
             PlanNode::Text(i) => self.choose_text(*i, within),
-            PlanNode::Symbol(i) => self.choose_symbol(*i, within),
+            PlanNode::Filter(Condition::Symbol(i)) => self.choose_symbol(*i, within),
             PlanNode::File(i) => self.choose_file(*i, within),
-            PlanNode::Repo(i) => {
+            PlanNode::Filter(Condition::Repo(i)) => {
                 let matching = &self.this.repos[*i];
                 if matching.iter().all(|matches| *matches) {
                     return Ok(Found { docs: within.clone(), exact: true });
                 }
                 Ok(filtered(within, |doc| matching[docs.repo(doc) as usize]))
             }
-            PlanNode::Branch(i) => {
+            PlanNode::Filter(Condition::Branch(i)) => {
                 let mut docs = self.this.branches[*i].clone();
                 docs.intersect(within);
                 Ok(Found { docs, exact: true })
             }
-            PlanNode::Language(i) => {
+            PlanNode::Filter(Condition::Language(i)) => {
                 let matching = &self.this.languages[*i];
                 Ok(filtered(within, |doc| matching[docs.language(doc) as usize]))
             }
-            PlanNode::Notebook => Ok(filtered(within, |doc| docs.is_notebook(doc))),
-            PlanNode::Size(range) => Ok(filtered(within, |doc| range.holds(docs.num_bytes(doc)))),
-            PlanNode::Owner(filter) => {
-                let segment = &self.part.segment;
-                Ok(filtered(within, |doc| !self.stop.is_due() && segment.has_owner(doc, filter)))
+            PlanNode::Filter(Condition::Notebook) => {
+                Ok(filtered(within, |doc| docs.is_notebook(doc)))
             }
-            PlanNode::Label(filter) => {
-                Ok(filtered(within, self.part.segment.findings.matching(filter)))
+            PlanNode::Filter(Condition::Property(filter)) => {
+                let docs = properties::select(filter, &self.part.segment, within, self.stop)?;
+                Ok(Found { docs, exact: true })
             }
         }
     }
@@ -241,7 +242,7 @@ impl CandidateSelector<'_> {
                     self.this.texts[*i].units.as_ref().map_or(estimated, BitSet::count),
                 ))
             }
-            PlanNode::Symbol(i) => {
+            PlanNode::Filter(Condition::Symbol(i)) => {
                 let grams = &self.plan.symbols[*i].grams;
                 let estimated = segment.symbols.grams.estimate(grams)?;
                 Some((estimated, self.left(&segment.symbols.grams, grams)?))
@@ -460,7 +461,7 @@ impl TextCandidates {
                 Some(units) => {
                     let start = units.first_in(blocks.clone())?;
                     let most = blocks.end.min(start.saturating_add(at_once));
-                    (start, (start + 1..most).find(|it| !units.has(*it)).unwrap_or(most))
+                    (start, (start + 1..most).find(|block| !units.has(*block)).unwrap_or(most))
                 }
             };
             blocks.start = end.min(start.saturating_add(at_once));
@@ -489,6 +490,6 @@ impl SegmentPlan {
 
     /// Returns the byte offset at which a document defines a symbol named in the query.
     pub(super) fn definition(&self, doc: u32) -> Option<u32> {
-        self.ranking_inputs.definition(doc).map(|it| it.start)
+        self.ranking_inputs.definition(doc).map(|definition| definition.start)
     }
 }

@@ -1,15 +1,16 @@
 //! Compiles a query's patterns and their required trigrams, once for all segments.
 
 use super::{
-    finder::Finder, path_filter::PathFilter, question::Question, structure::structural_pattern,
+    finder::Finder, path_filter::PathFilter, properties, question::words::Question,
+    structure::structural_pattern,
 };
 use crate::{
     EngineError, PlannedPattern, Result, Stop, builder::languages, rank::Terms,
     segment::block_filters::Windows,
 };
 use ax_query::{
-    Atom, CommitField, CommitFilter, Expr, FactFilter, Field, LabelFilter, Matcher, Mode,
-    OwnerFilter, Pattern, QualifiedName, Query, SizeRange,
+    Atom, CommitField, CommitFilter, Expr, FactFilter, Field, Matcher, Mode, Pattern,
+    PropertyFilter, QualifiedName, Query,
     grams::{GramLimits, GramQuery, plan, plan_in_either_case},
 };
 use ax_syntax::{Kind, StructuralPattern};
@@ -24,6 +25,8 @@ pub(super) struct Plan<'q> {
     pub(super) branches: Vec<&'q Matcher>,
     pub(super) languages: Vec<String>,
     pub(super) commits: Vec<CommitAtom>,
+    /// Whether any filter tests a file's path, language or properties.
+    pub(super) has_file_filter: bool,
     pub(super) terms: Terms,
     /// The subject of `type:question`. `root` then has only the filters.
     pub(super) question: Option<Question>,
@@ -47,16 +50,20 @@ pub(super) enum PlanNode {
     Or(Vec<PlanNode>),
     Not(Box<PlanNode>),
     Text(usize),
-    Symbol(usize),
     File(usize),
+    Filter(Condition),
+}
+
+/// A filter that each kind of document evaluates in its own way.
+#[derive(Debug, PartialEq)]
+pub(super) enum Condition {
+    Symbol(usize),
     Repo(usize),
     Branch(usize),
     Language(usize),
     /// The cells of a Jupyter notebook, in any language.
     Notebook,
-    Size(SizeRange),
-    Label(LabelFilter),
-    Owner(OwnerFilter),
+    Property(PropertyFilter),
     Commit(usize),
 }
 
@@ -109,7 +116,28 @@ impl RepoAtom<'_> {
 impl<'q> Plan<'q> {
     /// Compiles `query`, checking the deadline before each pattern.
     pub(super) fn compile(query: &'q Query, stop: &'q Stop) -> Result<Self> {
-        let mut plan = Self {
+        let mut plan = Self::empty(query, stop);
+        plan.root = plan.node(&query.expr, true)?;
+        if !matches!(query.expr, Expr::And(_)) {
+            plan.members = vec![&query.expr];
+        }
+        Ok(plan)
+    }
+
+    /// Compiles the conjunction of some of the conditions in `query`.
+    pub(super) fn compile_part(
+        query: &'q Query,
+        conditions: &[&'q Expr],
+        stop: &'q Stop,
+    ) -> Result<Self> {
+        let mut plan = Self::empty(query, stop);
+        let nodes = conditions.iter().map(|condition| plan.node(condition, false));
+        plan.root = PlanNode::And(nodes.collect::<Result<_>>()?);
+        Ok(plan)
+    }
+
+    fn empty(query: &'q Query, stop: &'q Stop) -> Self {
+        Self {
             root: PlanNode::And(Vec::new()),
             texts: Vec::new(),
             symbols: Vec::new(),
@@ -118,6 +146,7 @@ impl<'q> Plan<'q> {
             branches: Vec::new(),
             languages: Vec::new(),
             commits: Vec::new(),
+            has_file_filter: false,
             terms: Terms::default(),
             question: query.subject(Mode::Question).map(Question::new),
             structure: structural_pattern(query),
@@ -126,12 +155,7 @@ impl<'q> Plan<'q> {
             stop,
             num_patterns: query.atoms().len(),
             late: false,
-        };
-        plan.root = plan.node(&query.expr, true)?;
-        if !matches!(query.expr, Expr::And(_)) {
-            plan.members = vec![&query.expr];
         }
-        Ok(plan)
     }
 
     /// Sorts the text patterns in each conjunction, rarest first. `estimates` holds the approximate
@@ -151,7 +175,7 @@ impl<'q> Plan<'q> {
     pub(super) fn num_required(&self) -> usize {
         match &self.root {
             PlanNode::And(nodes) => {
-                nodes.iter().filter(|it| matches!(it, PlanNode::Text(_))).count()
+                nodes.iter().filter(|node| matches!(node, PlanNode::Text(_))).count()
             }
             root => usize::from(matches!(root, PlanNode::Text(_))),
         }
@@ -172,8 +196,9 @@ impl<'q> Plan<'q> {
             PlanNode::And(nodes) => nodes.as_slice(),
             root => std::slice::from_ref(root),
         };
-        let first =
-            nodes.iter().find_map(|it| if let PlanNode::Text(i) = it { Some(*i) } else { None });
+        let first = nodes
+            .iter()
+            .find_map(|node| if let PlanNode::Text(i) = node { Some(*i) } else { None });
         first.filter(|i| !self.texts[*i].multi_line)
     }
 
@@ -190,16 +215,7 @@ impl<'q> Plan<'q> {
                 Atom::Text { .. } => texts.next().map(|a| (&a.finder, &a.grams, a.multi_line))?,
                 Atom::Sym { .. } => symbols.next().map(|a| (&a.finder, &a.grams, false))?,
                 Atom::File(_) => files.next().map(|a| (&a.finder, &a.grams, false))?,
-                Atom::Repo(_)
-                | Atom::Branch(_)
-                | Atom::Lang(_)
-                | Atom::Size(_)
-                | Atom::Owner(_)
-                | Atom::Fact(_)
-                | Atom::Commit(_)
-                | Atom::Label(_) => {
-                    return None;
-                }
+                _ => return None,
             };
             let (pattern, method) = (atom.to_string(), finder.method());
             Some(PlannedPattern { pattern, method, grams: grams.to_string(), over_lines })
@@ -232,10 +248,15 @@ impl<'q> Plan<'q> {
             self.terms.add_text(&Pattern::text(&question.keywords));
         }
         if let Some(pattern) = &self.structure {
-            let names =
-                pattern.readings().filter_map(|it| it.tree.map(|_| it.language.name.to_owned()));
+            let names = pattern
+                .readings()
+                .filter_map(|reading| reading.tree.map(|_| reading.language.name.to_owned()));
             conditions.push(PlanNode::Or(
-                names.map(|name| PlanNode::Language(push(&mut self.languages, name))).collect(),
+                names
+                    .map(|name| {
+                        PlanNode::Filter(Condition::Language(push(&mut self.languages, name)))
+                    })
+                    .collect(),
             ));
         }
         for word in self.required_words() {
@@ -261,6 +282,7 @@ impl<'q> Plan<'q> {
         if self.late {
             return Ok(PlanNode::Or(Vec::new()));
         }
+        self.has_file_filter |= matches!(atom, Atom::File(_) | Atom::Lang(_) | Atom::Property(_));
         let num = self.num_patterns;
         Ok(match atom {
             Atom::Text { field: Field::Either, .. } if self.has_mode() => self.subject()?,
@@ -274,24 +296,24 @@ impl<'q> Plan<'q> {
                 let (finder, grams) = compiled(names, num)?;
                 let kinds = (!kinds.is_empty()).then(|| languages::kinds(kinds));
                 let atom = SymbolAtom { finder, grams, kinds, qualified };
-                PlanNode::Symbol(push(&mut self.symbols, atom))
+                PlanNode::Filter(Condition::Symbol(push(&mut self.symbols, atom)))
             }
             Atom::File(matcher) => {
                 PlanNode::File(push(&mut self.files, PathFilter::new(matcher, num)?))
             }
             Atom::Repo(matcher) => {
                 matcher.compile().map_err(|error| EngineError::refused(&error))?;
-                PlanNode::Repo(push(&mut self.repos, RepoAtom::Name(matcher)))
+                PlanNode::Filter(Condition::Repo(push(&mut self.repos, RepoAtom::Name(matcher))))
             }
             Atom::Branch(matcher) => {
                 matcher.compile().map_err(|error| EngineError::refused(&error))?;
-                PlanNode::Branch(push(&mut self.branches, matcher))
+                PlanNode::Filter(Condition::Branch(push(&mut self.branches, matcher)))
             }
             Atom::Lang(filter) => {
                 let name = languages::canonical(&filter.name);
-                let node = PlanNode::Language(push(&mut self.languages, name));
+                let node = PlanNode::Filter(Condition::Language(push(&mut self.languages, name)));
                 if languages::selects_notebooks(&filter.name) {
-                    PlanNode::Or(vec![node, PlanNode::Notebook])
+                    PlanNode::Or(vec![node, PlanNode::Filter(Condition::Notebook)])
                 } else {
                     node
                 }
@@ -303,12 +325,12 @@ impl<'q> Plan<'q> {
                     }
                     CommitFilter::Time(time) => CommitAtom::Time(time.range_ms(ax_model::now_ms())),
                 };
-                PlanNode::Commit(push(&mut self.commits, atom))
+                PlanNode::Filter(Condition::Commit(push(&mut self.commits, atom)))
             }
-            Atom::Size(range) => PlanNode::Size(*range),
-            Atom::Owner(filter) => PlanNode::Owner(filter.clone()),
-            Atom::Label(filter) => PlanNode::Label(filter.clone()),
-            Atom::Fact(filter) => PlanNode::Repo(push(&mut self.repos, RepoAtom::Fact(*filter))),
+            Atom::Property(filter) => PlanNode::Filter(Condition::Property(filter.clone())),
+            Atom::Fact(filter) => {
+                PlanNode::Filter(Condition::Repo(push(&mut self.repos, RepoAtom::Fact(*filter))))
+            }
         })
     }
 
@@ -354,13 +376,14 @@ impl PlanNode {
     /// Returns the evaluation order of a condition. Cheap and selective conditions come first.
     fn cost(&self) -> u32 {
         match self {
-            Self::Repo(_) | Self::Language(_) | Self::Notebook | Self::Size(_) => 0,
-            Self::Commit(_) | Self::Branch(_) | Self::Label(_) => 1,
+            Self::Filter(Condition::Repo(_) | Condition::Language(_) | Condition::Notebook) => 0,
+            Self::Filter(Condition::Commit(_) | Condition::Branch(_)) => 1,
+            Self::Filter(Condition::Property(filter)) => properties::cost(filter),
             Self::Text(_) => 2,
-            Self::Symbol(_) => 3,
+            Self::Filter(Condition::Symbol(_)) => 3,
             Self::And(_) => 4,
             Self::Or(_) => 5,
-            Self::File(_) | Self::Owner(_) => 6,
+            Self::File(_) => 6,
             Self::Not(_) => 7,
         }
     }
@@ -369,7 +392,9 @@ impl PlanNode {
 fn compiled(pattern: &Pattern, num_patterns: usize) -> Result<(Finder, GramQuery)> {
     let finder = Finder::new(pattern, num_patterns)?;
     let grams = match (&finder, pattern.literal()) {
-        (Finder::Ascii(it), Some(literal)) if it.ignores_case() => plan_in_either_case(literal),
+        (Finder::Ascii(ascii), Some(literal)) if ascii.ignores_case() => {
+            plan_in_either_case(literal)
+        }
         _ => plan(pattern.hir(), &GramLimits::default()),
     };
     Ok((finder, grams))

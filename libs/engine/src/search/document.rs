@@ -18,3 +18,9 @@ pub(super) struct Document<'a, 's> {
     /// Number of bytes that the thread had read before this document.
     pub(super) bytes_before: u64,
 }
+
+impl Document<'_, '_> {
+    pub(super) fn path_bytes(&self) -> &[u8] {
+        self.segment.keys.path(self.segment.docs.key(self.doc))
+    }
+}

@@ -49,7 +49,7 @@ impl Hit {
 /// Returns the file results of `hits`; empty if matches are only being counted.
 pub(super) fn into_file_hits(hits: Vec<Hit>) -> Vec<FileHit> {
     let files: Vec<_> = hits.into_iter().filter_map(|hit| hit.file).collect();
-    prefetching(files.into_iter(), |it| prefetch(slice::from_ref(&**it)))
+    prefetching(files.into_iter(), |file| prefetch(slice::from_ref(&**file)))
         .map(|file| *file)
         .collect()
 }
@@ -76,16 +76,16 @@ pub(super) fn cut(hits: &mut Vec<Hit>, max_lines: usize) -> bool {
 }
 
 impl Search<'_> {
-    /// Builds the hit for a document, highlighting the patterns in `shown`. Returns `None` if the
+    /// Builds the hit for a document, highlighting `scratch.shown`. Returns `None` if the
     /// search is interrupted.
     pub(super) fn hit(
         &self,
         candidate: &Candidate,
         document: &Document<'_, '_>,
-        shown: &[usize],
         scratch: &mut Scratch,
     ) -> Result<Option<Hit>> {
-        let Scratch { found, merged, path_ranges, text_caches, snippets, .. } = scratch;
+        let Scratch { found, shown, merged, path_ranges, text_caches, snippets, .. } = scratch;
+        let shown = shown.as_slice();
         if shown.len() != 1 {
             merged.clear();
             for one in shown {
@@ -109,9 +109,11 @@ impl Search<'_> {
             (document.segment, document.doc, &document.plan.ranking_inputs);
         let together = lines_with_all(shown, found);
         let late = document.late_matches(shown, found, &together, text_caches);
-        let late: Vec<Spans<'_>> = late.iter().flatten().map(|it| &it.spans[..]).collect();
+        let late: Vec<Spans<'_>> =
+            late.iter().flatten().map(|matches| &matches.spans[..]).collect();
         let spans: Vec<Spans<'_>> = shown.iter().map(|one| found[*one].ranked()).collect();
-        let (path, text, num_required) = (document.path(), document.text, self.plan.num_required());
+        let (path, text, num_required) =
+            (document.path_bytes(), document.text, self.plan.num_required());
         let matched = Matched { path, text, patterns: &spans, late: &late, num_required };
         let added = ranking.signals_of_matches(segment, doc, inputs, &matched);
         let score = candidate.score + added.iter().map(|signal| signal.value).sum::<f32>();

@@ -15,8 +15,9 @@ mod bit_streams;
 mod candidates;
 mod collect;
 mod compile;
+pub(crate) mod definition_matcher;
 mod document;
-mod evaluate;
+mod evaluator;
 pub(crate) mod file_search;
 pub(crate) mod finder;
 pub(crate) mod history;
@@ -29,6 +30,7 @@ mod order;
 mod page;
 pub(crate) mod path_filter;
 mod pike_vm;
+mod properties;
 mod question;
 mod queue;
 mod required_bytes;
@@ -36,6 +38,8 @@ mod scratch;
 mod snippets;
 pub(crate) mod structure;
 pub(crate) mod unindexed;
+pub(crate) mod validate;
+mod verify;
 
 use crate::{
     ExplainedSegment, Explanation, GroupBy, GroupCount, Result, SearchOptions, SearchOutcome,

@@ -1,11 +1,10 @@
 //! Structural search. The index selects the files that contain the pattern's words, and only those
 //! are parsed.
 
-use super::{Search, collect::Collected, document::Document};
+use super::collect::Collected;
 use crate::{RankingParameters, builder::languages};
 use ax_query::{Atom, Expr, Mode, Query, QueryError, QueryErrorKind};
 use ax_syntax::{Language, OutlineError, StructuralPattern};
-use std::sync::PoisonError;
 
 /// Parses the pattern of a structural query, for the languages that its filters allow.
 pub fn structural_pattern(query: &Query) -> Option<StructuralPattern> {
@@ -17,8 +16,9 @@ fn allows(expr: &Expr, language: &Language) -> bool {
     match expr {
         Expr::And(members) => members.iter().all(|member| allows(member, language)),
         Expr::Or(members) => members.iter().any(|member| allows(member, language)),
-        Expr::Atom(Atom::Lang(it)) => {
-            languages::counts_as(language.name, &it.name) || languages::selects_notebooks(&it.name)
+        Expr::Atom(Atom::Lang(filter)) => {
+            languages::counts_as(language.name, &filter.name)
+                || languages::selects_notebooks(&filter.name)
         }
         _ => true,
     }
@@ -78,24 +78,4 @@ pub(super) fn collect(
         }
     }
     Ok(found)
-}
-
-impl Search<'_> {
-    /// Matches a document, and records it if it cannot be parsed.
-    pub(super) fn structural_matches(
-        &self,
-        pattern: &StructuralPattern,
-        document: &Document<'_, '_>,
-    ) -> Collected {
-        let (docs, doc) = (&document.segment.docs, document.doc);
-        let language = docs.strings.language(docs.language(doc));
-        collect(pattern, language, document.text, &|| self.is_cut()).unwrap_or_else(|error| {
-            if error != OutlineError::TooSlow {
-                let repo = &docs.strings.repos[docs.repo(doc) as usize];
-                let name = format!("{repo}:{}", String::from_utf8_lossy(document.path()));
-                self.unparsed.lock().unwrap_or_else(PoisonError::into_inner).insert(name);
-            }
-            Collected::default()
-        })
-    }
 }

@@ -1,8 +1,8 @@
 //! Reads the indexed CODEOWNERS files, for the `owner:` filter.
 
-use crate::{Result, Segment, Snapshot, Stop, grams::Units, snapshot::LiveSegment};
+use crate::{Result, Snapshot, Stop, grams::Units, snapshot::LiveSegment};
 use ax_proto::search::{OwnerRules, RepositoryOwners};
-use ax_query::{CODEOWNERS_PATHS, OwnerFilter, grams::plan_in_either_case, owner_rules};
+use ax_query::{CODEOWNERS_PATHS, grams::plan_in_either_case, owner_rules};
 
 /// A larger CODEOWNERS file assigns no owners, as on GitHub.
 const MAX_FILE_BYTES: usize = 3 << 20;
@@ -92,13 +92,5 @@ impl LiveSegment {
             }
         }
         Ok(())
-    }
-}
-
-impl Segment {
-    /// Checks whether a document satisfies an `owner:` filter.
-    pub(crate) fn has_owner(&self, doc: u32, filter: &OwnerFilter) -> bool {
-        let repo = &self.docs.strings.repos[self.docs.repo(doc) as usize];
-        filter.holds(repo, self.keys.path(self.docs.key(doc)))
     }
 }

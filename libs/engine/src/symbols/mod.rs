@@ -33,6 +33,10 @@ pub(crate) use writer::SymbolsBuilder;
 const FIELD: &str = "symbol";
 /// Longer names are dropped, because they only result from parse errors.
 const MAX_NAME_BYTES: usize = 512;
+/// Names up to this length are assembled in registers, by blending the previous name with the
+/// stored bytes around the suffix. A variable-length copy would need a function call, and copying
+/// from the output would stall until the previous name had been written.
+const SHORT: usize = 64;
 const UNIT_BYTES: usize = 8;
 
 /// A definition to be stored.

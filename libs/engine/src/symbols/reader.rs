@@ -1,7 +1,7 @@
 //! Reads the symbol table. Corrupt data may yield wrong results or an error, but never a panic.
 
 use super::{
-    DefinitionLocation, FIELD, MAX_NAME_BYTES, NewSymbol, SymbolWithKind, UNIT_BYTES, run::SHORT,
+    DefinitionLocation, FIELD, MAX_NAME_BYTES, NewSymbol, SHORT, SymbolWithKind, UNIT_BYTES,
 };
 use crate::{
     EngineError, Result,

@@ -1,7 +1,7 @@
 //! Decodes a run of names into one buffer, so that they can all be searched in a single pass.
 
 use super::{
-    MAX_NAME_BYTES, StoredName, Symbols,
+    MAX_NAME_BYTES, SHORT, StoredName, Symbols,
     reader::{Entry, StoredRun},
 };
 use crate::{
@@ -10,10 +10,6 @@ use crate::{
     scan::{literal::LiteralFinder, stop_poller::StopPoller},
 };
 
-/// Names up to this length are assembled in registers, by blending the previous name with the
-/// stored bytes around the suffix. A variable-length copy would need a function call, and copying
-/// from the output would stall until the previous name had been written.
-pub(super) const SHORT: usize = 64;
 /// Blend masks: the slice that starts at `SHORT - n` has its first `n` bytes set to `0xff`.
 static MASKS: [[u8; SHORT]; 2] = [[0xff; SHORT], [0; SHORT]];
 /// Maximum number of bytes written for one name.

@@ -370,3 +370,16 @@ pub struct Stats {
 
 /// The result type for this crate.
 pub type Result<T, E = EngineError> = std::result::Result<T, E>;
+
+/// A file to search that is not in any segment.
+#[derive(Debug, Clone, Copy)]
+pub struct UnindexedFile<'a> {
+    /// The path in the repository.
+    pub path: &'a str,
+    /// The text, which is empty for a binary file.
+    pub text: &'a [u8],
+    /// The size of the text, or of the blob if there is no text.
+    pub num_bytes: u64,
+    /// The language of a notebook's cells, or empty for any other file.
+    pub notebook_language: &'a str,
+}

@@ -2,13 +2,17 @@
 //! the formula is true, in the order asked for.
 
 use crate::common::{build, doc, info_of, key, lines as lines_of, search, search_with, skipped};
-use ax_engine::{FileHit, GroupBy, SearchOptions, Segment, Snapshot};
+use ax_engine::{
+    CommitMatcher, CommitSource, FileHit, FileSearch, GroupBy, Origin, SearchOptions, Segment,
+    Snapshot, Stop, SymbolQuery, UnindexedFile,
+};
 use ax_model::{RepositoryFacts, RepositoryInfo, SkipReason};
-use ax_query::{Atom, Expr, Limits, Pattern, Query, Sort};
+use ax_proto::changes::{CommitHeader, DiffPart, FileChange};
+use ax_query::{Atom, Expr, Limits, Pattern, PropertyFilter, Query, SearchMode, Sort};
 use ax_syntax::{Budget, Kind};
 use proptest::{collection::vec, prelude::*, sample::select};
 use regex_automata::meta::Regex;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A file of the corpus. Without text it is a skipped file of 7 bytes.
 #[derive(Debug, Clone)]
@@ -179,9 +183,8 @@ fn atom_holds(atom: &Atom, file: &File) -> bool {
                 is_kind(definition.kind) && find(pattern).is_match(&definition.name)
             })
         }
-        Atom::Owner(_) => false,
-        Atom::Size(range) => range.holds(num_bytes(file)),
-        Atom::Label(_) => false,
+        Atom::Property(PropertyFilter::Size(range)) => range.holds(num_bytes(file)),
+        Atom::Property(PropertyFilter::Owner(_) | PropertyFilter::Label(_)) => false,
         Atom::Fact(filter) => filter.holds(&facts_of(file.repo)),
     }
 }
@@ -222,7 +225,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 250, ..ProptestConfig::default() })]
 
     #[test]
-    fn formulas_find_what_a_plain_reading_finds(files in corpus(), query in formula()) {
+    fn index_search_agrees_with_the_model(files in corpus(), query in formula()) {
         let folder = tempfile::tempdir().unwrap();
         let all = snapshot_of(folder.path(), &files);
         let expr = parsed(&query).expr;
@@ -255,6 +258,76 @@ proptest! {
             prop_assert_eq!(counted, counts(by, &expected), "{:?} {}", by, query);
         }
     }
+
+    #[test]
+    fn other_modes_agree_with_the_index(files in corpus(), queries in vec(formula(), 8)) {
+        let folder = tempfile::tempdir().unwrap();
+        let all = snapshot_of(folder.path(), &files);
+        for query in &queries {
+            check_revision(&all, &files, query);
+            check_history(&files, query);
+            check_symbols(&all, query);
+        }
+    }
+}
+
+fn check_revision(all: &Snapshot, files: &[File], text: &str) {
+    let (query, stop, options) = (parsed(text), Stop::never(), SearchOptions::default());
+    if FileSearch::unsupported_filter(&query).is_some() {
+        return;
+    }
+    let indexed = search_with(all, text, &options).files;
+    for file in files {
+        let repo = (file.repo, facts_of(file.repo));
+        let mut search = FileSearch::new(&query, repo, options.clone(), &stop).unwrap();
+        let (path, text) = (&file.path, file.text.as_deref().unwrap_or_default());
+        let unindexed =
+            UnindexedFile { path, text, num_bytes: num_bytes(file), notebook_language: "" };
+        let found = search.search(unindexed).unwrap().filter(|_| search.may_match(path));
+        let expected = indexed.iter().find(|hit| name(hit) == (file.repo.into(), path.clone()));
+        assert_eq!(
+            found.map(|hit| (hit.num_matched_lines, hit.path_ranges)),
+            expected.map(|hit| (hit.num_matched_lines, hit.path_ranges.clone())),
+            "{query} on {file:?}"
+        );
+    }
+}
+
+/// Searches, for each file, a commit that adds it.
+fn check_history(files: &[File], text: &str) {
+    if parsed(text).unsupported_filter(SearchMode::History).is_some() {
+        return;
+    }
+    let (query, stop) = (parsed(&format!("{text} select:content type:diff")), Stop::never());
+    let mut matcher = CommitMatcher::new(&query, SearchOptions::default(), &stop).unwrap();
+    for file in files.iter().filter(|file| !default_of(file.repo).is_empty()) {
+        let (repo, text) = (file.repo, file.text.clone().unwrap_or_default());
+        let change = FileChange {
+            path: file.path.clone(),
+            language: ax_syntax::detect(&file.path, &text).map_or("", |found| found.name).into(),
+            runs: vec![2, lines(&text).count() as u32, text.len() as u32],
+            text: text.into(),
+            ..Default::default()
+        };
+        let source =
+            CommitSource { repo, facts: facts_of(repo), default_branch: default_of(repo), id: "" };
+        let header = CommitHeader { branches: vec![file.branch.into()], ..Default::default() };
+        let found =
+            matcher.find(source, &header, [Ok(DiffPart { files: vec![change] })].into_iter());
+        assert_eq!(found.unwrap().is_some(), holds(&query.expr, file), "{query} on {file:?}");
+    }
+}
+
+/// Filters select the same files in a symbol search. A `sym:` would apply to each definition instead.
+fn check_symbols(all: &Snapshot, filters: &str) {
+    let text = format!("sym:/./ {filters}");
+    let query = parsed(&text);
+    let Some(symbols) = SymbolQuery::of(&query).filter(|_| !filters.contains("sym")) else {
+        return;
+    };
+    let found = all.symbols(&symbols, &Origin::default(), 1000, &Stop::never()).unwrap().symbols;
+    let found: BTreeSet<_> = found.into_iter().map(|symbol| (symbol.repo, symbol.path)).collect();
+    assert_eq!(found, search(all, &text).files.iter().map(name).collect(), "{text}");
 }
 
 fn counts(by: GroupBy, files: &[&File]) -> Vec<(String, u64)> {
@@ -272,7 +345,7 @@ fn counts(by: GroupBy, files: &[&File]) -> Vec<(String, u64)> {
 }
 
 #[test]
-fn the_first_in_order_are_found_among_more_than_one_round_verifies() {
+fn sorted_search_finds_the_first_files_across_verification_rounds() {
     let folder = tempfile::tempdir().unwrap();
     let file = |i: u32| File {
         repo: "r",

@@ -2,16 +2,13 @@
 //!
 //! A parsed filter has only the owner's name. [`owner_rules`] extracts that owner's rules from a
 //! CODEOWNERS file, and [`Query::with_owner_rules`] attaches the rules to the query.
-//!
-//! The filter is not in the table of filter names, because its value decides whether it is a
-//! filter, and because words such as `owners:` and `owned:` in pasted code are not typos of it.
 
 mod codeowners;
 mod owned_paths;
 
 pub use codeowners::{CODEOWNERS_PATHS, owner_rules};
 
-use crate::{Atom, Expr, Query, QueryError, QueryErrorKind, scanner::Scanner};
+use crate::{Atom, Expr, PropertyFilter, Query, QueryError, QueryErrorKind, scanner::Scanner};
 use owned_paths::OwnedPaths;
 use std::{
     collections::HashMap,
@@ -19,8 +16,6 @@ use std::{
     sync::Arc,
 };
 
-/// The filter's name.
-const NAME: &str = "owner";
 /// The value that matches every owner.
 const ANYONE: &str = "*";
 
@@ -42,23 +37,14 @@ impl OwnerFilter {
         self.paths.get(repo).is_some_and(|paths| paths.contains(&String::from_utf8_lossy(path)))
     }
 
-    /// Checks whether `name:value` is a valid owner filter.
-    pub(crate) fn is_valid(name: &str, value: &str) -> bool {
-        name.eq_ignore_ascii_case(NAME) && is_value(value.trim_matches('"'))
+    /// Checks whether the filter accepts `value`, which may be quoted.
+    pub(crate) fn is_valid(value: &str) -> bool {
+        is_value(value.trim_matches('"'))
     }
 
-    /// Checks whether the scanner is at `owner:` and a value. `name` is the text before the colon.
-    /// Both `owner: root` and `owner://host` are text.
-    pub(crate) fn is_next(scanner: &Scanner<'_>, name: &str) -> bool {
-        let starts_value = |c: char| !c.is_whitespace() && !matches!(c, ')' | '/');
-        name.eq_ignore_ascii_case(NAME)
-            && scanner.rest()[name.len() + 1..].starts_with(starts_value)
-    }
-
-    /// Reads the filter that [`Self::is_next`] found.
-    pub(crate) fn read(scanner: &mut Scanner<'_>) -> Result<Self, QueryError> {
-        let name = scanner.pos..scanner.pos + NAME.len();
-        scanner.pos = name.end + 1;
+    /// Reads the value of the filter whose name begins at `start`.
+    pub(crate) fn read(scanner: &mut Scanner<'_>, start: usize) -> Result<Self, QueryError> {
+        let name = start..scanner.pos - 1;
         let value = if scanner.at_quote() { scanner.quoted()?.0 } else { scanner.word().text };
         if is_value(&value) {
             return Ok(Self { owner: value.to_ascii_lowercase(), paths: Arc::default() });
@@ -77,7 +63,7 @@ impl OwnerFilter {
 
 impl Display for OwnerFilter {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        write!(f, "{NAME}:{}", self.owner)
+        write!(f, "owner:{}", self.owner)
     }
 }
 
@@ -86,7 +72,7 @@ impl Query {
     pub fn owners(&self) -> Vec<&str> {
         let mut owners = Vec::new();
         for (atom, _) in self.atoms() {
-            if let Atom::Owner(filter) = atom {
+            if let Atom::Property(PropertyFilter::Owner(filter)) = atom {
                 owners.push(filter.owner.as_str());
             }
         }
@@ -132,7 +118,7 @@ fn attach(expr: &mut Expr, by_owner: &HashMap<String, Arc<PathsByRepository>>) {
             members.iter_mut().for_each(|member| attach(member, by_owner));
         }
         Expr::Not(inner) => attach(inner, by_owner),
-        Expr::Atom(Atom::Owner(filter)) => {
+        Expr::Atom(Atom::Property(PropertyFilter::Owner(filter))) => {
             filter.paths = by_owner.get(&filter.owner).cloned().unwrap_or_default();
         }
         Expr::Atom(_) => {}

@@ -10,24 +10,17 @@
 //!
 //! See `docs/reference/query.md` for the full grammar and the values of each filter.
 
-mod history;
+mod filters;
 
 use std::ops::Range;
 
 use crate::{
-    Field, LabelFilter, LangFilter, Limits, OwnerFilter, Query, QueryError,
-    QueryErrorKind::{BadValue, Empty, Syntax, TooLarge, Unavailable, UnknownFilter},
-    choice::{ValueSpans, out_of_range},
-    fact_filter::{self, Fact, FactFilter, FactValues},
-    filter::{Filter, Setting, nearest_name},
-    name_value,
+    Fact, FactFilter, Field, Limits, Query, QueryError,
+    QueryErrorKind::{BadValue, Empty, Syntax, TooLarge},
     raw::{RawAtom, RawExpr, RawPattern},
     resolve::resolve,
-    scanner::{Keyword, RegexLiteral, Scanner, Word},
-    sets,
-    settings::{Settings, no_kind},
-    unsupported,
-    values::{KindFilter, SizeRange},
+    scanner::{Keyword, Scanner},
+    settings::Settings,
 };
 
 /// Parses a query and compiles its patterns.
@@ -248,127 +241,17 @@ impl<'a> Parser<'a> {
 
     fn atom(&mut self) -> Result<Part, QueryError> {
         let start = self.scanner.pos;
-        let of_commit = self.commit_filter()?;
-        let part = match self.scanner.filter_name() {
-            _ if of_commit.is_some() => of_commit,
-            Some(name) if sets::is_at(&self.scanner, name) => Some(sets::read(&mut self.scanner)),
-            Some(name) if OwnerFilter::is_next(&self.scanner, name) => {
-                Some(RawExpr::Atom(RawAtom::Owner(OwnerFilter::read(&mut self.scanner)?)))
-            }
-            Some(name) if self.is_filter(name)? => self.filter(name)?,
-            _ => Some(self.text(Field::Either)?),
+        let part = match self.next_filter()? {
+            Some((filter, name)) => self.filter(filter, name)?,
+            None => Some(RawAtom::Text(self.pattern()?, Field::Either)),
         };
-        if self.history_conflict.is_none()
-            && let Some(term) = &part
-        {
-            self.history_conflict = history::conflict(term, start..self.scanner.pos);
-        }
         self.num_atoms += 1;
         if self.num_atoms <= self.limits.max_atoms {
-            return Ok(part);
+            return Ok(part.map(RawExpr::Atom));
         }
         let message = format!("the query has more than {} terms", self.limits.max_atoms);
         Err(QueryError::new(TooLarge, start..self.scanner.pos, message)
             .hint("combine alternatives into one /regex/"))
-    }
-
-    /// Checks whether `name:` starts a filter. Strings such as `TODO:` and URLs are plain text.
-    fn is_filter(&self, name: &str) -> Result<bool, QueryError> {
-        let after = self.scanner.rest()[name.len() + 1..].chars().next();
-        let has_value = after.is_some_and(|c| !c.is_whitespace() && c != ')');
-        if let Some(filter) = Filter::find(name) {
-            return Ok(has_value || !filter.is_text_without_value());
-        }
-        if !has_value || after == Some('/') {
-            return Ok(false);
-        }
-        let span = self.scanner.pos..self.scanner.pos + name.len();
-        if let Some((why, hint)) =
-            unsupported::find_filter(name, &self.scanner.rest()[name.len() + 1..])
-        {
-            let message = format!("the {name}: filter is not supported: {why}");
-            return Err(QueryError::new(Unavailable, span, message).hint(hint));
-        }
-        let error = QueryError::new(UnknownFilter, span, format!("unknown filter {name}:"));
-        Err(error.hint(match nearest_name(name) {
-            Some(known) => {
-                format!("did you mean {known}: ? To search for the text, put it in quotes")
-            }
-            None => "to search for the text, put it in quotes".to_owned(),
-        }))
-    }
-
-    fn filter(&mut self, name: &str) -> Result<Part, QueryError> {
-        let start = self.scanner.pos;
-        let filter = Filter::find(name).unwrap_or(Filter::Content);
-        self.scanner.pos += name.len() + 1;
-        if self.scanner.peek().is_none_or(|c| c.is_whitespace() || c == ')') {
-            let message = format!("{}: has no value", filter.name());
-            return Err(QueryError::new(BadValue, start..self.scanner.pos, message)
-                .hint(format!("omit the space after the colon, as in {}", filter.example())));
-        }
-        let atom = match filter {
-            Filter::Content => return self.text(Field::Content).map(Some),
-            Filter::Sym => RawAtom::Sym(self.name_pattern()?, Vec::new()),
-            Filter::SymKind => self.kinds(start)?,
-            Filter::Size => self.size()?,
-            Filter::Label => RawAtom::Label(self.label(name)?),
-            Filter::Archived => self.fact(filter, fact_filter::ARCHIVED, start)?,
-            Filter::Fork => self.fact(filter, fact_filter::FORK, start)?,
-            Filter::Public => self.fact(filter, fact_filter::PUBLIC, start)?,
-            Filter::Visibility => self.fact(filter, fact_filter::VISIBILITY, start)?,
-            Filter::Repo => RawAtom::Repo(name_value::read(&mut self.scanner, filter)?),
-            Filter::File => RawAtom::File(name_value::read_path(&mut self.scanner, name)?),
-            Filter::Branch => RawAtom::Branch(name_value::read(&mut self.scanner, filter)?),
-            Filter::Lang => RawAtom::Lang(self.lang()?),
-            Filter::Setting(setting) => return self.setting(setting, start).map(|()| None),
-        };
-        Ok(Some(RawExpr::Atom(atom)))
-    }
-
-    fn text(&mut self, field: Field) -> Result<RawExpr, QueryError> {
-        let pattern = match field {
-            Field::Content => self.value_pattern()?,
-            Field::Either => self.pattern()?,
-        };
-        Ok(RawExpr::Atom(RawAtom::Text(pattern, field)))
-    }
-
-    /// Parses a pattern that directly follows a filter's colon. Here a slash followed by whitespace
-    /// starts a regex. Elsewhere it is text, as in a division.
-    fn value_pattern(&mut self) -> Result<RawPattern, QueryError> {
-        if self.scanner.at_spaced_regex() {
-            return RawPattern::regex(self.scanner.regex()?, self.limits);
-        }
-        self.pattern()
-    }
-
-    /// Parses a symbol pattern. A bare word may use `^` and `$` as anchors, as in search engines
-    /// that treat every pattern as a regex.
-    fn name_pattern(&mut self) -> Result<RawPattern, QueryError> {
-        if self.scanner.at_spaced_regex() || self.scanner.at_regex() {
-            return self.value_pattern();
-        }
-        if self.scanner.at_quote() {
-            return self.pattern();
-        }
-        let Word { raw, text, span } = self.scanner.word();
-        if [".*", ".+", "|"].iter().any(|part| raw.contains(part)) {
-            // Symbol names never contain these, and other engines treat them as regex syntax.
-            return RawPattern::regex(RegexLiteral::from_raw(raw, span.start), self.limits);
-        }
-        let Some((core, regex)) = anchored(raw, &text) else {
-            return Ok(RawPattern::Literal { text, span });
-        };
-        if core.is_empty() {
-            return Err(QueryError::new(
-                BadValue,
-                span,
-                "the symbol name is missing; only ^ or $ was given",
-            )
-            .hint("use sym:^main$ to match an exact name, or sym:/./ to match any symbol"));
-        }
-        RawPattern::regex(RegexLiteral::plain(regex, span), self.limits)
     }
 
     fn pattern(&mut self) -> Result<RawPattern, QueryError> {
@@ -391,80 +274,6 @@ impl<'a> Parser<'a> {
         let word = self.scanner.word();
         Ok((word.text, word.span))
     }
-
-    fn lang(&mut self) -> Result<LangFilter, QueryError> {
-        let (name, span) = self.plain()?;
-        if name.is_empty() {
-            return Err(
-                QueryError::new(BadValue, span, "lang: has no value").hint(Filter::Lang.example())
-            );
-        }
-        Ok(LangFilter { name, place: span.into() })
-    }
-
-    /// Parses a label filter. A trailing `*` in a bare word makes it a prefix match.
-    fn label(&mut self, name: &str) -> Result<LabelFilter, QueryError> {
-        if !self.scanner.at_quote() {
-            let Word { raw, mut text, .. } = self.scanner.word();
-            let is_prefix = raw.strip_suffix('*').is_some_and(|before| !ends_in_escape(before));
-            text.truncate(text.len() - usize::from(is_prefix));
-            return Ok(LabelFilter::new(name, text, is_prefix));
-        }
-        match self.scanner.quoted()? {
-            (text, span) if text.is_empty() => {
-                let error = QueryError::new(BadValue, span, format!("{name}: has no value"));
-                Err(error.hint(format!("use {name}:* to match any value")))
-            }
-            (text, _) => Ok(LabelFilter::new(name, text, false)),
-        }
-    }
-
-    fn kinds(&mut self, start: usize) -> Result<RawAtom, QueryError> {
-        let (value, span) = self.plain()?;
-        let kinds = KindFilter::parse(&value, span.clone().into()).ok_or_else(|| no_kind(span))?;
-        Ok(RawAtom::SymKind(kinds, start..self.scanner.pos))
-    }
-
-    fn size(&mut self) -> Result<RawAtom, QueryError> {
-        let (value, span) = self.plain()?;
-        let accepted = "a size or a non-empty range, such as >10k, <=2m or 1k..5k";
-        let range = SizeRange::parse(&value);
-        range.map(RawAtom::Size).ok_or_else(|| out_of_range(Filter::Size, accepted, &span))
-    }
-
-    fn fact(
-        &mut self,
-        filter: Filter,
-        known: FactValues,
-        start: usize,
-    ) -> Result<RawAtom, QueryError> {
-        let (text, value) = self.plain()?;
-        let places = ValueSpans { whole: start..self.scanner.pos, value };
-        FactFilter::parse(filter, known, &text, &places).map(RawAtom::Fact)
-    }
-
-    fn setting(&mut self, setting: Setting, start: usize) -> Result<(), QueryError> {
-        let (text, value) = self.plain()?;
-        let places = ValueSpans { whole: start..self.scanner.pos, value };
-        self.settings.set(setting, &text, &places)
-    }
-}
-
-/// Strips a leading `^` and a trailing `$` from a word. Returns the remaining text and the
-/// equivalent regex, or `None` if there is no anchor. Escaped anchors are literal text.
-fn anchored<'t>(raw: &str, text: &'t str) -> Option<(&'t str, String)> {
-    let from_start = raw.starts_with('^');
-    let before_end = raw.strip_suffix('$');
-    let to_end = before_end.is_some_and(|before| !ends_in_escape(before));
-    let core = if from_start { text.strip_prefix('^')? } else { text };
-    let core = if to_end { core.strip_suffix('$')? } else { core };
-    let (start, end) = (if from_start { "^" } else { "" }, if to_end { "$" } else { "" });
-    (from_start || to_end).then(|| (core, format!("{start}{}{end}", regex_syntax::escape(core))))
-}
-
-/// Checks whether the text ends with an unescaped backslash.
-fn ends_in_escape(text: &str) -> bool {
-    text.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1
 }
 
 /// Returns the error for negating a condition that is always true.

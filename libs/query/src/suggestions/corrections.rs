@@ -173,7 +173,7 @@ fn proposal(hint: &str) -> Option<&str> {
     }
     let filter = written.split([';', ',']).next()?;
     let name = filter.trim_start_matches('(').split_once(':')?.0;
-    crate::filter::Filter::find(name).map(|_| filter)
+    crate::filter::Filter::is_reserved(name).then_some(filter)
 }
 
 #[cfg(test)]
@@ -182,7 +182,7 @@ mod tests {
     use crate::parse;
 
     #[test]
-    fn an_error_has_what_to_ask_instead() {
+    fn invalid_queries_get_corrections() {
         for (text, instead) in [
             ("lnag:rust main", vec!["lang:rust main", "\"lnag:rust main\""]),
             ("(a org:acme) b", vec!["(a repo:acme/) b"]),

@@ -209,7 +209,7 @@ fn read(text: &str, dropped: usize) -> Option<Location> {
         (url, ..) => format!("file:/{}$/", in_url(url, dropped)?),
     };
     let repo = match group("repo") {
-        filter if crate::filter::Filter::find(filter).is_some() => "", // `file:src/main.rs:41`
+        filter if crate::filter::Filter::is_reserved(filter) => "", // `file:src/main.rs:41`
         repo => repo,
     };
     let query = match repo.rsplit('/').next().filter(|name| !name.is_empty()) {

@@ -33,7 +33,7 @@ pub use free_text::as_question;
 pub use location::{Location, location};
 pub use relaxed::{conditions, relaxed};
 
-use crate::filter::misspelt_name;
+use crate::filter::is_misspelt;
 use crate::{Limits, Pattern, Query, QueryError, QueryErrorKind, parse};
 use others::other_readings;
 use parts::Parts;
@@ -144,7 +144,8 @@ fn as_text(text: &str, error: QueryError, limits: &Limits) -> Result<Interpretat
         return Ok(Interpretation { text: doubled, query, place: None, others });
     }
     let parts = Parts::of(text);
-    if !parse(parts.core, limits).is_err_and(|error| is_pasted(parts.core, &error)) {
+    let is_history = crate::mentions_history(text);
+    if !parse(parts.core, limits).is_err_and(|error| is_pasted(parts.core, &error, is_history)) {
         return Err(error);
     }
     let (read, query) = parts.parse_around(&quoted(parts.core.trim()), limits)?;
@@ -156,7 +157,7 @@ fn as_text(text: &str, error: QueryError, limits: &Limits) -> Result<Interpretat
 }
 
 /// Checks whether an invalid query is pasted code rather than a mistyped query.
-fn is_pasted(text: &str, error: &QueryError) -> bool {
+fn is_pasted(text: &str, error: &QueryError, is_history: bool) -> bool {
     match error.kind {
         QueryErrorKind::Syntax => is_code(text),
         // `int x:8;` or `localhost:8080`, but not `lnag:c main()`
@@ -168,7 +169,7 @@ fn is_pasted(text: &str, error: &QueryError) -> bool {
                 && value
                     .trim_start_matches(['<', '>', '='])
                     .starts_with(|c: char| c.is_ascii_digit());
-            misspelt_name(&text[error.span.clone()]).is_none()
+            !is_misspelt(&text[error.span.clone()], is_history)
                 && (is_number || is_code(text) && !is_comparison)
         }
         _ => false,
@@ -199,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn code_that_is_no_query_is_a_text() {
+    fn code_that_is_not_a_valid_query_is_searched_literally() {
         for text in [
             "std::max(a, b)",
             "max(a, b);",
@@ -231,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_pasted_keeps_the_filters_around_it() {
+    fn pasted_text_keeps_the_filters_around_it() {
         for (text, query) in [
             ("std::max(a, b) lang:c++", "\"std::max(a, b)\" lang:\"c++\""),
             ("sum(a, b); file:*.js", "\"sum(a, b);\" file:*.js"),
@@ -248,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_in_a_filter_beside_code_has_its_place() {
+    fn filter_error_next_to_pasted_code_has_the_typed_span() {
         for (text, wrong) in [("max(a, b) case:maybe", "maybe"), ("main.rs:3 size:big", "big")] {
             assert_eq!(&text[read(text).unwrap_err().span], wrong, "{text}");
         }

@@ -100,7 +100,7 @@ fn either(found: &Captures<'_>) -> Option<String> {
         && words.iter().skip(1).step_by(2).all(is_or)
         && !words.iter().step_by(2).any(is_or);
     let filters = words.iter().step_by(2).map(|value| format!("{name}:{value}"));
-    (is_list && Filter::find(name).is_some())
+    (is_list && Filter::is_reserved(name))
         .then(|| format!("({})", filters.collect::<Vec<_>>().join(" or ")))
 }
 

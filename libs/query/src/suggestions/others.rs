@@ -115,7 +115,7 @@ fn in_double_quotes(text: &str) -> Option<String> {
     static VALUE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(QUOTED).ok());
     let in_quotes = |found: &Captures<'_>| {
         let is_one = match found.name("name") {
-            Some(name) => Filter::find(name.as_str()).is_some(),
+            Some(name) => Filter::is_reserved(name.as_str()),
             None => found["value"].contains(' '),
         };
         match is_one {

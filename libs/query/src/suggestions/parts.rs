@@ -2,7 +2,7 @@
 //! links in the web UI add filters to pasted text.
 
 use super::MOST_CONDITIONS;
-use crate::filter::Filter;
+use crate::filter::{Filter, Recognised};
 use crate::{Limits, OwnerFilter, Query, QueryError, parse};
 use regex::Regex;
 use std::sync::LazyLock;
@@ -90,9 +90,11 @@ fn filter_len(regex: Option<&Regex>, text: &str) -> Option<usize> {
     let is_whole = is_enclosed
         || [('(', ')'), ('[', ']'), ('{', '}')].iter().all(|(a, b)| count(*a) == count(*b));
     let name = &found["name"];
-    let is_filter = Filter::find(name).is_some()
-        || crate::sets::is_filter(name, value)
-        || OwnerFilter::is_valid(name, value);
+    let is_filter = match Filter::find(name)?.row().recognised {
+        Recognised::Always | Recognised::WithValue => Filter::is_reserved(name),
+        Recognised::BeforeSetName => crate::is_set_name(value),
+        Recognised::BeforeOwner => OwnerFilter::is_valid(value),
+    };
     (is_filter && is_whole && !value.ends_with([',', ';'])).then(|| found[0].len())
 }
 

@@ -5,7 +5,7 @@ use super::location::{self, Location, location};
 use super::{MOST_CONDITIONS, Parts, Suggestion, interpret, quoted, sentences};
 use crate::matcher::guess_syntax;
 use crate::{Atom, CaseMode, Expr, Field, Limits, Matcher, MatcherSyntax, Pattern, PatternSyntax};
-use crate::{Query, parse};
+use crate::{Filter, Query, parse};
 use regex::{Captures, Regex};
 use std::borrow::Cow;
 use std::sync::LazyLock;
@@ -139,8 +139,10 @@ fn named(text: &str) -> Vec<Suggestion> {
 
 /// Treats the values of path filters as file locations, which may come from another machine.
 fn paths_in_filters(text: &str) -> Option<String> {
-    static FILE: LazyLock<Option<Regex>> =
-        LazyLock::new(|| Regex::new(r"(?i)\b(?:file|f|path|filename):(?<path>[^\s*]+)").ok());
+    static FILE: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        let names = Filter::File.row().names.join("|");
+        Regex::new(&format!(r"(?i)\b(?:{names}):(?<path>[^\s*]+)")).ok()
+    });
     let place = |found: &Captures<'_>| {
         let path = found["path"].trim_matches(['"', '\'', ':', ',', ';']);
         let place = location(path).or_else(|| location(&format!("{path}:1")));
@@ -389,11 +391,10 @@ fn is_of_words(pattern: &Pattern) -> bool {
 fn is_case_sensitive(atom: &Atom) -> bool {
     match atom {
         Atom::Text { pattern, .. } | Atom::Sym { pattern, .. } => pattern.case_sensitive(),
-        Atom::Owner(_) => false,
         Atom::Repo(matcher) | Atom::File(matcher) | Atom::Branch(matcher) => {
             matcher.case_sensitive()
         }
-        Atom::Commit(_) | Atom::Lang(_) | Atom::Size(_) | Atom::Fact(_) | Atom::Label(_) => false,
+        Atom::Commit(_) | Atom::Lang(_) | Atom::Property(_) | Atom::Fact(_) => false,
     }
 }
 
@@ -407,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_answer_can_be_relaxed_in_each_condition() {
+    fn each_condition_is_relaxed_in_turn() {
         let expected = [
             ("Ignoring case", "Foo file:src/*.rs branch:/dev/ case:no"),
             ("At any directory depth", "Foo file:**/src/*.rs branch:/dev/"),
@@ -421,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn what_finds_nothing_may_be_meant_otherwise() {
+    fn query_without_results_gets_other_interpretations() {
         for (text, other) in [
             ("\"open file\"", "open file"),
             ("\"open file\" lang:c", "open file lang:c"),
@@ -481,7 +482,7 @@ mod tests {
     }
 
     #[test]
-    fn each_condition_is_asked_for_alone() {
+    fn each_positive_condition_becomes_its_own_query() {
         let query = parse("Foo lang:c -bar (x or y)", &Limits::default()).unwrap();
         let alone: Vec<_> = conditions(&query).into_iter().map(|one| one.query).collect();
         assert_eq!(alone, ["Foo", "lang:c", "x or y"]);
@@ -489,7 +490,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_may_begin_with_a_folder_of_its_own() {
+    fn location_is_retried_without_its_first_directory() {
         let place = location("shop/src/main.rs:3").unwrap();
         let query = parse(&place.query, &Limits::default()).unwrap();
         let tried = relaxed("shop/src/main.rs:3", &query);

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod fact_filters;
+mod filter_table;
 mod grams;
 mod history;
 mod names;

@@ -11,7 +11,9 @@ fn owned(location: &str, text: &str, owner: &str, paths: &str) -> String {
     let owner = query.owners()[0];
     let rules = owner_rules(location, text, owner);
     let attached = query.with_owner_rules(&[("shop", owner, rules.as_str())]);
-    let Expr::Atom(Atom::Owner(filter)) = &attached.expr else { panic!("{attached}") };
+    let Expr::Atom(Atom::Property(ax_query::PropertyFilter::Owner(filter))) = &attached.expr else {
+        panic!("{attached}")
+    };
     assert!(!paths.split(',').any(|path| filter.holds("other", path.as_bytes())));
     let found: Vec<&str> =
         paths.split(',').filter(|path| filter.holds("shop", path.as_bytes())).collect();

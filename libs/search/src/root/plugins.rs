@@ -12,7 +12,7 @@ use ax_plugins::{
     interface::{Hit, Input, Output, Question, Signal},
 };
 use ax_proto::search::{self as pb, Advice, FileMatch};
-use ax_query::{Atom, Select, Sort};
+use ax_query::{Filter, Select, Sort};
 use ax_telemetry::blocking;
 use std::time::Duration;
 
@@ -49,7 +49,7 @@ impl Root {
             && matches!(shape.select, Select::Match | Select::File)
             && !(options.all || options.count_only || search.place.is_some());
         let has_filter =
-            search.query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Label(_)));
+            search.query.atoms().iter().any(|(atom, _)| atom.filter() == Filter::Label);
         if has_filter {
             state.of(World::Analyser).for_each(Slot::count_search);
         }

@@ -4,7 +4,7 @@ use super::CommitMatcher;
 use crate::{
     Result, Stop,
     grams::Units,
-    search::compile::{CommitAtom, Plan, PlanNode, TextAtom},
+    search::compile::{CommitAtom, Condition, Plan, PlanNode, TextAtom},
     snapshot::LiveSegment,
     util::bit_set::BitSet,
 };
@@ -38,7 +38,9 @@ impl Selector<'_> {
         }
         let table = &self.part.segment.docs;
         match node {
-            PlanNode::And(members) => members.iter().try_for_each(|it| self.narrow(it, docs))?,
+            PlanNode::And(members) => {
+                members.iter().try_for_each(|member| self.narrow(member, docs))?
+            }
             PlanNode::Or(members) => {
                 let all = std::mem::replace(docs, BitSet::none(table.num()));
                 for member in members {
@@ -49,13 +51,13 @@ impl Selector<'_> {
             }
             PlanNode::Text(i) => self.keep_text(&self.plan.texts[*i], docs)?,
             PlanNode::File(i) => self.keep_commits_with(&self.plan.files[*i].grams, docs)?,
-            PlanNode::Commit(i) => match &self.plan.commits[*i] {
+            PlanNode::Filter(Condition::Commit(i)) => match &self.plan.commits[*i] {
                 CommitAtom::Field(_, filter) => self.keep_commits_with(&filter.grams, docs)?,
                 CommitAtom::Time(range) => {
                     docs.retain(|doc| range.contains(&table.committed_at_ms(doc)))
                 }
             },
-            PlanNode::Repo(i) => {
+            PlanNode::Filter(Condition::Repo(i)) => {
                 let (atom, known) = (&self.plan.repos[*i], &self.part.repositories);
                 let names = table.strings.repos.iter();
                 let passes: Vec<_> = names

@@ -2,11 +2,9 @@
 
 use crate::{
     LineHit, SearchOptions,
-    scan::stop_poller::StopPoller,
     search::{
-        collect::{CollectLimits, Collected, LineRange, collect_lines, collect_text},
-        compile::TextAtom,
-        finder::FinderCache,
+        collect::{CollectLimits, Collected},
+        evaluator::Evaluator,
         snippets::show_text,
     },
 };
@@ -37,42 +35,29 @@ fn runs(file: &FileChange) -> impl Iterator<Item = Run> + '_ {
     })
 }
 
-/// The search for one pattern.
-pub(super) struct PatternSearch<'a> {
-    pub atom: &'a TextAtom,
-    pub cache: &'a mut FinderCache,
-    pub poller: &'a StopPoller<'a>,
-    /// Maximum number of lines for which match ranges are recorded.
-    pub max_lines: usize,
-}
-
-impl PatternSearch<'_> {
-    pub fn in_text(&mut self, text: &[u8]) -> Collected {
-        let (finder, mut found) = (&self.atom.finder, Collected::default());
-        let limits = CollectLimits { max_lines: self.max_lines, first_only: false };
-        if self.atom.multi_line {
-            collect_text(finder, self.cache, text, limits, self.poller, &mut found);
-        } else if !text.is_empty() {
-            let lines = LineRange { text, range: 0..text.len(), following: &[] };
-            collect_lines(finder, self.cache, lines, limits, self.poller, &mut found);
-        }
-        found
+/// Finds text pattern `i` in the lines in `scope`. A match never extends from one run into the next.
+pub(super) fn find_in_file(
+    i: usize,
+    file: &FileChange,
+    scope: HistoryScope,
+    mut limits: CollectLimits,
+    evaluator: &mut Evaluator<'_>,
+) -> Collected {
+    if scope == HistoryScope::Diff && !evaluator.plan.texts[i].multi_line {
+        return evaluator.scan(i, &file.text, limits);
     }
-
-    /// Searches the lines in `scope`. A match never extends from one run into the next.
-    pub fn in_file(&mut self, file: &FileChange, scope: HistoryScope) -> Collected {
-        if scope == HistoryScope::Diff && !self.atom.multi_line {
-            return self.in_text(&file.text);
+    let mut all = Collected::default();
+    for run in runs(file).filter(|run| is_in_scope(run, scope)) {
+        let offset = run.bytes.start as u32;
+        let found = evaluator.scan(i, &file.text[run.bytes], limits);
+        limits.max_lines = limits.max_lines.saturating_sub(found.lines.len());
+        all.lines.extend(found.lines.iter().map(|end| end + offset));
+        all.spans.extend(found.spans.iter().map(|(start, end)| (start + offset, end + offset)));
+        if limits.first_only && !all.lines.is_empty() {
+            break;
         }
-        let mut all = Collected::default();
-        for run in runs(file).filter(|run| is_in_scope(run, scope)) {
-            let (offset, found) = (run.bytes.start as u32, self.in_text(&file.text[run.bytes]));
-            self.max_lines = self.max_lines.saturating_sub(found.lines.len());
-            all.lines.extend(found.lines.iter().map(|end| end + offset));
-            all.spans.extend(found.spans.iter().map(|(start, end)| (start + offset, end + offset)));
-        }
-        all
     }
+    all
 }
 
 fn is_in_scope(run: &Run, scope: HistoryScope) -> bool {

@@ -7,9 +7,7 @@
 mod blocks;
 mod files;
 mod reading;
-mod words;
-
-pub(super) use words::Question;
+pub(super) mod words;
 
 use super::{
     Search,
@@ -20,6 +18,7 @@ use super::{
 };
 use crate::{RankingParameters, Result, SearchOptions, Signal, util::bit_set::BitSet};
 use reading::Reading;
+use words::Question;
 
 const NUM_RANKED: usize = 1000;
 /// This does not depend on the requested limit, so that all pages and counts agree.
@@ -64,7 +63,7 @@ impl Search<'_> {
         let marks = segment.marks.of(doc)?;
         let extents = marks.as_ref().map_or(&[][..], |marks| marks.extents());
         let reading = Reading::new(question, &self.word_shares, text, extents);
-        let added = reading.signals(&String::from_utf8_lossy(document.path()));
+        let added = reading.signals(&String::from_utf8_lossy(document.path_bytes()));
         let sum = |signals: &[Signal]| signals.iter().map(|signal| signal.value).sum::<f32>();
         let scored = Candidate { score: candidate.score + sum(&added), ..*candidate };
         let (block, num_lines, definition_line) =
@@ -84,8 +83,11 @@ impl Search<'_> {
             context_lines: 0,
             ..self.options.clone()
         };
-        let mut in_path: Vec<_> =
-            question.occurrences(document.path()).iter().map(|it| (it.start, it.end)).collect();
+        let mut in_path: Vec<_> = question
+            .occurrences(document.path_bytes())
+            .iter()
+            .map(|it| (it.start, it.end))
+            .collect();
         in_path.dedup();
         let mut file =
             self.file(&scored, document, show_text(text, &block, &whole), num_lines, &in_path)?;
