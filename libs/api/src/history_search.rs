@@ -110,11 +110,9 @@ impl CommitMatchBody {
             .collect();
         for file in &self.files {
             lines.push(file.path.clone());
-            lines.extend(
-                file.lines
-                    .iter()
-                    .map(|it| format!("{}{}: {}", it.sign(), it.line.number, text(&it.line))),
-            );
+            lines.extend(file.lines.iter().map(|changed| {
+                format!("{}{}: {}", changed.sign(), changed.line.number, text(&changed.line))
+            }));
         }
         lines.iter().map(|line| line.replace(char::is_control, " ")).collect()
     }
@@ -122,9 +120,9 @@ impl CommitMatchBody {
 
 impl From<pb::CommitMatch> for CommitMatchBody {
     fn from(found: pb::CommitMatch) -> Self {
-        let line = |it: pb::ChangedLine| ChangedLineBody {
-            removed: it.removed,
-            line: it.line.unwrap_or_default().into(),
+        let line = |changed: pb::ChangedLine| ChangedLineBody {
+            removed: changed.removed,
+            line: changed.line.unwrap_or_default().into(),
         };
         let file = |pb::ChangedFile { path, old_path, language, lines }| ChangedFileBody {
             path,

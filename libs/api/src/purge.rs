@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     fn purge(paths: &[&str], blobs: &[&str]) -> Purge {
-        let owned = |all: &[&str]| all.iter().map(|it| (*it).to_owned()).collect();
+        let owned = |all: &[&str]| all.iter().map(|text| (*text).to_owned()).collect();
         let repository = "acme/api".to_owned();
         Purge { repository, paths: owned(paths), blobs: owned(blobs), ..Purge::default() }
     }
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_does_not_contain_its_namesakes() {
+    fn folder_does_not_contain_paths_that_only_share_its_prefix() {
         assert!(is_within("keys", "keys") && is_within("keys/a", "keys"));
         assert!(!is_within("keys.rs", "keys") && !is_within("a/keys", "keys"));
     }

@@ -43,8 +43,9 @@ pub(super) fn complete_len(text: &str) -> usize {
             '\n' => 0,
             _ => depth,
         };
-        let may_list_more =
-            text[..at].strip_suffix([',', ';']).is_some_and(|it| it.ends_with(char::is_numeric));
+        let may_list_more = text[..at]
+            .strip_suffix([',', ';'])
+            .is_some_and(|before| before.ends_with(char::is_numeric));
         if depth == 0 && !may_list_more && (c.is_whitespace() || matches!(c, '。' | '，')) {
             len = len.max(at + c.len_utf8());
         }
@@ -54,7 +55,8 @@ pub(super) fn complete_len(text: &str) -> usize {
 
 pub(super) fn split(text: &str) -> Vec<AskEvent> {
     let plain = |part: &str| (!part.is_empty()).then(|| AskEvent::Text { text: part.to_owned() });
-    let bracketed = SYNTAX.brackets.find_iter(text).flat_map(|it| in_brackets(text, it.range()));
+    let bracketed =
+        SYNTAX.brackets.find_iter(text).flat_map(|brackets| in_brackets(text, brackets.range()));
     let mut found: Vec<_> = bracketed.chain(without_brackets(text)).collect();
     found.sort_by_key(|(start, _)| *start);
     let (mut events, mut done) = (Vec::new(), 0);
@@ -73,15 +75,17 @@ fn in_brackets(text: &str, range: Range<usize>) -> Vec<(usize, Citation)> {
     let is_link = text[range.end..].starts_with('(');
     let (inner, mut found) =
         (&text[range.start + 1..range.end - 1], Vec::<(usize, Citation)>::new());
-    let starts = [0].into_iter().chain(SYNTAX.separator.find_iter(inner).map(|it| it.end()));
+    let starts =
+        [0].into_iter().chain(SYNTAX.separator.find_iter(inner).map(|separator| separator.end()));
     for (start, item) in starts.zip(SYNTAX.separator.split(inner)) {
         let Some(parts) = SYNTAX.item.captures(item) else { continue };
         let (place, has_lines) = (&parts["place"], parts.name("first").is_some());
         let is_qualified = place.contains([':', '/']);
         // Only the extension distinguishes a file from code such as `[self.c]` or `xs[i:a.len]`.
-        let is_file = |it: &Citation| {
-            let has_extension = it.path.rsplit_once('.').is_some_and(|it| it.1.len() > 1);
-            match ax_syntax::detect(&it.path, b"") {
+        let is_file = |citation: &Citation| {
+            let has_extension =
+                citation.path.rsplit_once('.').is_some_and(|split| split.1.len() > 1);
+            match ax_syntax::detect(&citation.path, b"") {
                 _ if is_index && !has_extension => false,
                 Some(language) => {
                     has_lines
@@ -96,7 +100,7 @@ fn in_brackets(text: &str, range: Range<usize>) -> Vec<(usize, Citation)> {
             }
         };
         let cited = if place.is_empty() && has_lines {
-            found.last().map(|it| it.1.clone())
+            found.last().map(|previous| previous.1.clone())
         } else {
             file(place).filter(is_file)
         };
@@ -105,7 +109,7 @@ fn in_brackets(text: &str, range: Range<usize>) -> Vec<(usize, Citation)> {
         } else {
             (range.start + 1 + start, item)
         };
-        found.extend(cited.map(|it| (start, with_lines(it, written, &parts))));
+        found.extend(cited.map(|citation| (start, with_lines(citation, written, &parts))));
     }
     found
 }
@@ -113,9 +117,10 @@ fn in_brackets(text: &str, range: Range<usize>) -> Vec<(usize, Citation)> {
 fn without_brackets(text: &str) -> Vec<(usize, Citation)> {
     let mut found = Vec::new();
     for parts in SYNTAX.bare.captures_iter(text) {
-        let is_file = |it: &Citation| {
+        let is_file = |citation: &Citation| {
             parts["place"].contains([':', '/'])
-                || ax_syntax::detect(&it.path, b"").is_some_and(|it| it.has_definitions())
+                || ax_syntax::detect(&citation.path, b"")
+                    .is_some_and(|language| language.has_definitions())
         };
         let Some(cited) = file(&parts["place"]).filter(is_file) else { continue };
         let Range { start, mut end } = parts.get_match().range();
@@ -171,8 +176,8 @@ mod tests {
             ("[Next.js](x) xs[i:self.len] [std::io] [1, 2] [a,]", ""),
         ] {
             let cited = split(text).into_iter().filter_map(|event| match event {
-                AskEvent::Citation(it) => {
-                    Some(format!("{} {} {}", it.path, it.start_line, it.end_line))
+                AskEvent::Citation(citation) => {
+                    Some(format!("{} {} {}", citation.path, citation.start_line, citation.end_line))
                 }
                 _ => None,
             });
@@ -194,7 +199,9 @@ mod tests {
             events.extend(split(&pending));
             assert_eq!(events.iter().map(AskEvent::answer_text).collect::<String>(), text);
             let cited = events.iter().filter_map(|event| match event {
-                AskEvent::Citation(it) => Some((&*it.repo, &*it.path, it.start_line, it.end_line)),
+                AskEvent::Citation(citation) => {
+                    Some((&*citation.repo, &*citation.path, citation.start_line, citation.end_line))
+                }
                 _ => None,
             });
             let expected = [

@@ -33,9 +33,9 @@ impl<'a> Citations<'a> {
             if let AskEvent::Citation(citation) = event {
                 citation.problem = match self.check(citation).await {
                     Ok(problem) => problem,
-                    Err(it)
+                    Err(error)
                         if matches!(
-                            it.code,
+                            error.code,
                             Code::UnknownFile | Code::UnknownRepository | Code::BadRequest
                         ) =>
                     {
@@ -79,10 +79,11 @@ impl<'a> Citations<'a> {
         let options =
             SearchOptions { limit: self.root.limits().max_limit.min(1_000), ..Default::default() };
         let mut files = Searcher::new(self.root).search_auxiliary(query, options).await?.files;
-        files.retain(|it| format!("/{}/{}", it.repo, it.path).ends_with(&format!("/{cited}")));
+        files
+            .retain(|file| format!("/{}/{}", file.repo, file.path).ends_with(&format!("/{cited}")));
         if files.len() > 1 {
-            files.retain(|it| self.seen.contains(&it.repo) && self.seen.contains(&it.path));
+            files.retain(|file| self.seen.contains(&file.repo) && self.seen.contains(&file.path));
         }
-        Ok(files.pop().filter(|_| files.is_empty()).map(|it| (it.repo, it.path)))
+        Ok(files.pop().filter(|_| files.is_empty()).map(|file| (file.repo, file.path)))
     }
 }

@@ -84,14 +84,14 @@ impl<'a> Conversation<'a> {
     async fn look_up(&mut self, request: &AskRequest) -> Result<String, CodedError> {
         let AskRequest { question, repo, path, branch, start_line, end_line } = request;
         let question =
-            Some(question.trim()).filter(|it| !it.is_empty()).unwrap_or("Explain this code.");
+            Some(question.trim()).filter(|text| !text.is_empty()).unwrap_or("Explain this code.");
         let (tool, mut arguments) = if path.is_empty() {
             ("search_code", json!({ "query": question, "mode": "question", "limit": 6 }))
         } else {
             ("read_file", json!({ "path": path, "start_line": start_line, "end_line": end_line }))
         };
         for (name, value) in
-            [("repo", repo), ("branch", branch)].into_iter().filter(|it| !it.1.is_empty())
+            [("repo", repo), ("branch", branch)].into_iter().filter(|field| !field.1.is_empty())
         {
             arguments[name] = value.as_str().into();
         }
@@ -101,7 +101,7 @@ impl<'a> Conversation<'a> {
             let line = text.lines().next().unwrap_or_default();
             CodedError::new(
                 outage(line).unwrap_or(Code::BadRequest),
-                line.split_once(": ").map_or(line, |it| it.1),
+                line.split_once(": ").map_or(line, |split| split.1),
             )
         })?;
         Ok(question.to_owned())
@@ -157,7 +157,7 @@ impl<'a> Conversation<'a> {
             .tools
             .specs()
             .iter()
-            .any(|it| it.name == name && it.schema["properties"]["max_tokens"].is_object())
+            .any(|spec| spec.name == name && spec.schema["properties"]["max_tokens"].is_object())
         {
             arguments["max_tokens"] = self.share().min(3_000).into();
         }

@@ -96,13 +96,16 @@ fn confirm(wanted: &Purge) -> Result<(), CodedError> {
 fn print(report: &PurgeReport, is_dry_run: bool) {
     let cell = |text: &str| visible(text).into_owned();
     if !report.versions.is_empty() {
-        let rows = report.versions.iter().map(|it| vec![cell(&it.blob), cell(&it.path)]);
+        let rows =
+            report.versions.iter().map(|version| vec![cell(&version.blob), cell(&version.path)]);
         let header = [("BLOB", Align::Left), ("PATH", Align::Left)];
         table::lines(&header, &rows.collect::<Vec<_>>()).into_iter().for_each(line);
         line("");
     }
     let rows = report.places.iter();
-    let rows = rows.map(|it| vec![cell(&it.place), it.count.to_string(), cell(&it.detail)]);
+    let rows = rows.map(|location| {
+        vec![cell(&location.place), location.count.to_string(), cell(&location.detail)]
+    });
     let count = if is_dry_run { "TO ERASE" } else { "CLEANED" };
     let header = [("LOCATION", Align::Left), (count, Align::Right), ("DETAIL", Align::Left)];
     table::lines(&header, &rows.collect::<Vec<_>>()).into_iter().for_each(line);

@@ -1,4 +1,4 @@
-//! Ingest's interface to content filters, which can redact or drop each text before it is stored or
+//! The interface to content filters, which can redact or drop each text before it is stored or
 //! sent.
 
 use ax_model::{Code, CodedError, SkipReason};
@@ -83,12 +83,12 @@ impl Filter {
 
     /// Identifies the active filters.
     pub fn stamp(&self) -> u64 {
-        self.plugins.as_ref().map_or(0, |it| it.stamp())
+        self.plugins.as_ref().map_or(0, |plugins| plugins.stamp())
     }
 
     /// Fails if the filters cannot run now.
     pub fn require_ready(&self) -> Result<(), CodedError> {
-        self.plugins.as_ref().map_or(Ok(()), |it| it.require_ready())
+        self.plugins.as_ref().map_or(Ok(()), |plugins| plugins.require_ready())
     }
 }
 

@@ -88,8 +88,9 @@ impl<'a> PurgedPaths<'a> {
 
     fn purged_at_ms(&self, path: &[u8]) -> Option<i64> {
         let (purged, path) = (self.purged?, key_path(path.as_bstr()));
-        let matching = purged.paths.iter().filter(|it| ax_api::purge::is_within(&path, &it.path));
-        matching.map(|it| if it.at_ms == 0 { purged.at_ms } else { it.at_ms }).max()
+        let matching =
+            purged.paths.iter().filter(|entry| ax_api::purge::is_within(&path, &entry.path));
+        matching.map(|entry| if entry.at_ms == 0 { purged.at_ms } else { entry.at_ms }).max()
     }
 
     fn is_dated_later(&self, commit: ObjectId, at_ms: i64) -> Result<bool> {

@@ -110,7 +110,8 @@ impl<'a> ContentReader<'a> {
             .map_err(|error| CodedError::new(Code::NoHistory, error.to_string()))?;
         let mut all = self.selections.borrow_mut();
         // Most revisions have the same ignore files, which can be large.
-        let same = all.values().find(|it| it.ignore_file_ids() == selection.ignore_file_ids());
+        let same =
+            all.values().find(|other| other.ignore_file_ids() == selection.ignore_file_ids());
         let selection = same.cloned().unwrap_or_else(|| Rc::new(selection));
         all.insert(commits, selection.clone());
         Ok(selection)
@@ -245,5 +246,5 @@ fn has_image_signature(data: &[u8]) -> bool {
     data.starts_with(b"\x89PNG")
         || data.starts_with(b"\xff\xd8\xff")
         || data.starts_with(b"GIF8")
-        || data.starts_with(b"RIFF") && data.get(8..).is_some_and(|it| it.starts_with(b"WEBP"))
+        || data.starts_with(b"RIFF") && data.get(8..).is_some_and(|rest| rest.starts_with(b"WEBP"))
 }

@@ -24,8 +24,8 @@ impl Reader<'_> {
         let heads: Vec<_> =
             heads.filter(|id| self.repo.has_object(id)).map(|id| (String::new(), id)).collect();
         let differing = moved_commits(&self.graph, &heads, &[(String::new(), commit)])?;
-        let excluded = differing.iter().filter(|it| it.after.is_empty());
-        let mut excluded_commits: Vec<_> = excluded.map(|it| it.id.to_string()).collect();
+        let excluded = differing.iter().filter(|commit| commit.after.is_empty());
+        let mut excluded_commits: Vec<_> = excluded.map(|commit| commit.id.to_string()).collect();
         if excluded_commits.len() > MAX_EXCLUDED {
             return Err(lacks("the revision is more than 100,000 commits behind; use before:"));
         }

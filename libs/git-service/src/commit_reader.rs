@@ -179,7 +179,7 @@ impl<'a> CommitReader<'a> {
     ) -> Result<Option<FileChange>, CodedError> {
         let all = [&change.old, &change.new].into_iter().chain(others.as_flattened());
         let versions: Vec<_> =
-            all.map(|side| side.as_ref().filter(|it| revision.has_file(&it.path))).collect();
+            all.map(|side| side.as_ref().filter(|entry| revision.has_file(&entry.path))).collect();
         let named = versions[1].or_else(|| versions.iter().find_map(|entry| *entry));
         let [old_path, path] =
             [versions[0], named].map(|side| side.map(|entry| key_path(entry.path.as_ref())));
@@ -195,8 +195,9 @@ impl<'a> CommitReader<'a> {
             FileChange::default()
         } else if rules == Comparison::LikeGit
             && (old.is_converted || new.is_converted)
-            && let Some(before) = versions[0].and_then(|it| self.texts.unconverted(old, it.id))
-            && let Some(after) = versions[1].and_then(|it| self.texts.unconverted(new, it.id))
+            && let Some(before) =
+                versions[0].and_then(|entry| self.texts.unconverted(old, entry.id))
+            && let Some(after) = versions[1].and_then(|entry| self.texts.unconverted(new, entry.id))
         {
             ax_history::changed_converted_lines(
                 self.graph,

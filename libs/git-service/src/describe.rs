@@ -21,13 +21,13 @@ impl Reader<'_> {
             }
         }
         let messages =
-            self.texts.filter_messages(all.values_mut().map(|it| take(&mut it.message)))?;
+            self.texts.filter_messages(all.values_mut().map(|commit| take(&mut commit.message)))?;
         for (commit, message) in all.values_mut().zip(&messages) {
             commit.subject = ax_history::subject(message);
         }
         if let Some(commit) = of_diff
             && let Some((found, message)) =
-                all.values().zip(&messages).find(|it| it.0.id == commit.id)
+                all.values().zip(&messages).find(|pair| pair.0.id == commit.id)
         {
             let message = message.chars().take(MAX_MESSAGE_CHARS).collect();
             *commit = Commit { message, ..found.clone() };

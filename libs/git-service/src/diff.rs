@@ -72,7 +72,8 @@ impl Reader<'_> {
         for change in changes.iter().skip(start).take(PAGE_FILES) {
             let is_excluded =
                 [&change.old, &change.new].into_iter().zip(commits).any(|(side, commit)| {
-                    side.as_ref().is_some_and(|it| self.is_excluded(default_head, commit, &it.path))
+                    side.as_ref()
+                        .is_some_and(|entry| self.is_excluded(default_head, commit, &entry.path))
                 });
             let file = FileDiff { is_excluded, ..self.compare(commits, change) };
             num_bytes += size_of_val(&file.redacted[..]);

@@ -1,5 +1,6 @@
-//! Serves history (earlier versions, logs, diffs, blame and searches) from a repository or its mirror.
-//! `ax-history` computes the results, and this module decides which of them a caller may read.
+//! Serves history (earlier versions, logs, diffs, blame and searches) from a repository or its
+//! mirror. `ax-history` computes the results, and this crate decides which of them a caller may
+//! read.
 //!
 //! Objects outside the history of the indexed branches must be specified by a tag or by their full
 //! IDs, so that users cannot reach unindexed branches by name or by guessing. Objects dropped by a

@@ -20,7 +20,7 @@ impl Reader<'_> {
         copy_facts!(repository => facts);
         let branches = repository.branches.iter();
         let mut heads: Vec<Head> = branches
-            .filter_map(|it| Some((it.name.clone(), self.object_id(&it.commit)?)))
+            .filter_map(|branch| Some((branch.name.clone(), self.object_id(&branch.commit)?)))
             .collect();
         heads.retain(|(_, id)| self.repo.has_object(id));
         let head = ax_git::source::head_commit(self.repo).or(heads.first().map(|(_, id)| *id));

@@ -117,8 +117,9 @@ impl Reader<'_> {
             .objects
             .lookup_prefix(prefix, Some(&mut candidates))
             .map_err(|_| lacks("cannot read the list of git objects"))?;
-        let is_commit =
-            |id: &ObjectId| self.repo.find_header(*id).is_ok_and(|it| it.kind() == Kind::Commit);
+        let is_commit = |id: &ObjectId| {
+            self.repo.find_header(*id).is_ok_and(|header| header.kind() == Kind::Commit)
+        };
         let heads = self.request.heads.iter().filter_map(|head| self.object_id(head));
         let (heads, mut found): (HashSet<_>, _) = (heads.filter(is_commit).collect(), None);
         for id in candidates.into_iter().filter(is_commit) {

@@ -103,7 +103,8 @@ impl Reader<'_> {
             // The files of a push become searchable before the branch's new commit is recorded.
             let in_git =
                 || reachable::ref_commit(self.repo, &format!("refs/heads/{}", branch.name));
-            let newest = cursor.map_or_else(in_git, |it| it.newest).filter(|id| *id != indexed);
+            let newest =
+                cursor.map_or_else(in_git, |cursor| cursor.newest).filter(|id| *id != indexed);
             let mut found = Differences::default();
             for base in [indexed].into_iter().chain(newest) {
                 self.add_differences(Some(base), commit, &mut found)?;
@@ -160,7 +161,7 @@ impl Reader<'_> {
         for change in changes {
             let path = BString::from(change.path());
             let is_submodule =
-                |side: &Option<Entry>| side.as_ref().is_some_and(|it| it.mode.is_commit());
+                |side: &Option<Entry>| side.as_ref().is_some_and(|entry| entry.mode.is_commit());
             if is_submodule(&change.old) || is_submodule(&change.new) {
                 *found.submodules.entry(path.clone()).or_default() |= is_submodule(&change.new);
             }

@@ -123,7 +123,10 @@ impl<'a> Graph<'a> {
     pub fn lacks_parents(&self, commit: ObjectId) -> bool {
         // Git also lists a root commit as shallow if the depth ends exactly there.
         self.shallow.contains(&commit)
-            && self.repo.find_commit(commit).is_ok_and(|it| it.parent_ids().next().is_some())
+            && self
+                .repo
+                .find_commit(commit)
+                .is_ok_and(|object| object.parent_ids().next().is_some())
     }
 
     /// Checks whether the repository is a shallow clone that lacks commits.

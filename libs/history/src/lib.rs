@@ -1,8 +1,8 @@
 //! Computes logs, diffs, blame and totals from a git repository. A [`Graph`] reads the objects for one
 //! request, within a deadline. All functions block.
 //!
-//! This crate reads any object that it is given. Ingest decides which commits a caller may read,
-//! and applies purges and content filters.
+//! This crate reads any object that it is given. `ax-git-service` decides which commits a caller
+//! may read, and `ax-content` applies purges and content filters.
 
 mod blame;
 mod branch_moves;

@@ -133,7 +133,8 @@ impl Version {
                 }
             }
         }
-        let is_deleted_directory = parents.iter().any(|it| it.target.is_directory == Some(true));
+        let is_deleted_directory =
+            parents.iter().any(|parent| parent.target.is_directory == Some(true));
         Ok((target.path.is_empty() || entry.is_some() || is_deleted_directory, parents))
     }
 

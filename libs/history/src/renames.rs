@@ -250,7 +250,7 @@ pub fn changes(
     path: &[u8],
 ) -> Result<Vec<Change>> {
     let (old, new) =
-        (old.map(|id| graph.node(id)).transpose()?.map(|it| it.tree), graph.node(new)?.tree);
+        (old.map(|id| graph.node(id)).transpose()?.map(|node| node.tree), graph.node(new)?.tree);
     let file = |tree| -> Result<Option<Entry>> {
         let found = graph.entry(tree, path)?.filter(|(mode, _)| mode.is_blob());
         Ok(found.map(|(mode, id)| Entry { path: path.into(), mode, id }))

@@ -66,8 +66,9 @@ fn find(root: &Root, name: &str) -> Result<Slot, CodedError> {
     let loading = || CodedError::new(Code::NotReady, "this node is still loading its plugins");
     let state = root.plugins()?.now().ok_or_else(loading)?;
     state.catalogue.as_ref().map_err(CodedError::clone)?;
-    state.of(World::Command).find(|it| it.manifest.name == name).cloned().ok_or_else(|| {
-        let names: Vec<_> = state.of(World::Command).map(|it| it.manifest.name.as_str()).collect();
+    state.of(World::Command).find(|slot| slot.manifest.name == name).cloned().ok_or_else(|| {
+        let names: Vec<_> =
+            state.of(World::Command).map(|slot| slot.manifest.name.as_str()).collect();
         let hint = if names.is_empty() {
             "no command plugins are installed".to_owned()
         } else {
@@ -108,7 +109,7 @@ fn searcher(root: Root, slot: Slot) -> Searcher {
 
             fault.to_string()
         })?;
-        let is_whole = answer.summary.is_some_and(|it| !it.more && !it.partial);
+        let is_whole = answer.summary.is_some_and(|summary| !summary.more && !summary.partial);
         let complete = is_whole && answer.files.len() <= MAX_FILES as usize;
         Ok(Answer {
             files: answer.files.into_iter().take(MAX_FILES as usize).map(found).collect(),

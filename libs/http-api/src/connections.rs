@@ -17,7 +17,7 @@ type Accepted<T> = Result<(StatusCode, Extension<Audited>, Json<T>), HttpError>;
 pub(super) async fn list(state: CallerContext) -> Result<Json<ConnectionsBody>, HttpError> {
     let all = require_cluster(&state)?.list::<Connection>().await.map_err(CodedError::from)?;
     let mut connections = Vec::new();
-    for stored in all.into_iter().filter(|it| !it.value.removed) {
+    for stored in all.into_iter().filter(|stored| !stored.value.removed) {
         connections.push(shown(&state, stored.value).await?);
     }
     Ok(Json(ConnectionsBody { connections }))
@@ -103,7 +103,12 @@ pub(super) async fn task(
         CodedError::new(Code::NotFound, format!("task `{id}` not found"))
             .hint("submit the task again")
     };
-    Ok(Json(found.map(|it| it.value).filter(|it| it.connection == name).ok_or_else(unknown)?))
+    Ok(Json(
+        found
+            .map(|stored| stored.value)
+            .filter(|task| task.connection == name)
+            .ok_or_else(unknown)?,
+    ))
 }
 
 fn accepted(body: ConnectionBody) -> (StatusCode, Extension<Audited>, Json<ConnectionBody>) {
@@ -126,8 +131,15 @@ async fn shown(state: &HttpState, connection: Connection) -> Result<ConnectionBo
     Ok(ConnectionBody {
         declared,
         settings: ConnectionSettings { token: String::new(), ..settings.unwrap_or_default() },
-        num_repositories: all.values().filter(|it| it.connection == name && !it.removed).count(),
-        state: require_cluster(state)?.get(&name).await?.map(|it| it.value).unwrap_or_default(),
+        num_repositories: all
+            .values()
+            .filter(|registration| registration.connection == name && !registration.removed)
+            .count(),
+        state: require_cluster(state)?
+            .get(&name)
+            .await?
+            .map(|stored| stored.value)
+            .unwrap_or_default(),
         name,
     })
 }

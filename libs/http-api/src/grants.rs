@@ -27,12 +27,12 @@ pub(super) fn all(call: &CallerContext) -> Vec<GrantBody> {
     };
     let mut grants: Vec<_> =
         call.gate.declared_grants().iter().map(|(name, grant)| body(name, grant, true)).collect();
-    if let Some(records) = call.gate.watch().map(|it| it.read()) {
+    if let Some(records) = call.gate.watch().map(|watch| watch.read()) {
         grants.extend(
             records
                 .grants
                 .iter()
-                .filter_map(|(name, it)| Some(body(name, it.value.grant.as_ref()?, false))),
+                .filter_map(|(name, stored)| Some(body(name, stored.value.grant.as_ref()?, false))),
         );
     }
     grants
@@ -49,7 +49,10 @@ pub(super) async fn add(
     let grant = Rule::new(grant)?.grant;
     let put = |there: Option<NamedGrant>| {
         if !replace
-            && there.as_ref().and_then(|it| it.grant.as_ref()).is_some_and(|it| *it != grant)
+            && there
+                .as_ref()
+                .and_then(|named| named.grant.as_ref())
+                .is_some_and(|existing| *existing != grant)
         {
             let fault =
                 CodedError::new(Code::AccessConflict, format!("grant `{name}` already exists"));
@@ -76,7 +79,7 @@ pub(super) async fn remove(
     check_name(name)?;
     let before = parking_lot::Mutex::new(Grant::default());
     let remove = |there: Option<NamedGrant>| {
-        let Some(grant) = there.as_ref().and_then(|it| it.grant.clone()) else {
+        let Some(grant) = there.as_ref().and_then(|named| named.grant.clone()) else {
             refuse_declared(&call, name)?;
             return Err(CodedError::new(Code::NotFound, "grant not found")
                 .hint("run `ax grants` to list all grants"));

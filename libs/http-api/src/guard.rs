@@ -148,23 +148,25 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
     }
     let (is_change, is_mcp) = (!is_reading(&request), path == "/mcp");
     let has_token = bearer_token(request.headers()).is_some();
-    let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|it| it.ip());
+    let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|address| address.ip());
     let (caller, mut headers) =
         (gate.authenticate_for(is_mcp, request.headers(), peer).await, HeaderMap::new());
     let entry = audit_entry(&request, caller.as_ref().ok(), peer);
-    let caller =
-        caller.and_then(|it| gate.rates.check(it.bucket(), &mut headers).map(|()| Arc::new(it)));
+    let caller = caller.and_then(|caller| {
+        gate.rates.check(caller.bucket(), &mut headers).map(|()| Arc::new(caller))
+    });
     // Only operators may query a generation that is not being served. It may contain purged files,
     // or an older repository whose name has been reused.
     let is_past = request.extensions().get::<NotServed>().is_some() && gate.is_required();
-    let caller = caller
-        .and_then(|it| if is_past { it.require(Scope::Operator).map(|()| it) } else { Ok(it) });
+    let caller = caller.and_then(|caller| {
+        if is_past { caller.require(Scope::Operator).map(|()| caller) } else { Ok(caller) }
+    });
     let is_known =
-        caller.as_ref().is_ok_and(|it| !matches!(it.credential, Credential::None(Some(_))));
+        caller.as_ref().is_ok_and(|caller| !matches!(caller.credential, Credential::None(Some(_))));
     // `ax login` polls `/api/v1/me` every second until its key is active. Do not audit those polls.
     let has_tried = caller.is_ok()
         || has_token && request.uri().path() != "/api/v1/me"
-        || caller.as_ref().is_err_and(|it| it.field != "authorization");
+        || caller.as_ref().is_err_and(|error| error.field != "authorization");
     if is_change && is_known {
         gate.audit.write(AuditEntry { outcome: "begun", ..entry.clone() }).await;
     }
@@ -212,9 +214,10 @@ fn audit_entry(request: &Request, caller: Option<&Caller>, address: Option<IpAdd
     let forwarded = request
         .headers()
         .get("x-forwarded-for")
-        .and_then(|it| it.to_str().ok())
+        .and_then(|value| value.to_str().ok())
         .unwrap_or_default();
-    let forwarded = forwarded.split(',').filter_map(|it| it.trim().parse::<IpAddr>().ok()).take(8);
+    let forwarded =
+        forwarded.split(',').filter_map(|address| address.trim().parse::<IpAddr>().ok()).take(8);
     let unknown = || AuditEntry {
         who: "unknown".to_owned(),
         credential: "none".to_owned(),
@@ -224,11 +227,11 @@ fn audit_entry(request: &Request, caller: Option<&Caller>, address: Option<IpAdd
         action: format!("{} {path}", request.method()),
         target: caller.map(|_| audit_target(path, request.uri().path())).unwrap_or_default(),
         address,
-        forwarded_for: forwarded.map(|it| it.to_string()).collect::<Vec<_>>().join(", "),
+        forwarded_for: forwarded.map(|address| address.to_string()).collect::<Vec<_>>().join(", "),
         request_id: request
             .extensions()
             .get::<RequestId>()
-            .map(|it| it.0.clone())
+            .map(|id| id.0.clone())
             .unwrap_or_default(),
         ..caller.map_or_else(unknown, Caller::audit_entry)
     }
@@ -249,7 +252,7 @@ fn ended(entry: AuditEntry, audited: Audited, response: &Response) -> AuditEntry
         400..500 => "refused",
         _ => "failed",
     };
-    let code = response.extensions().get::<Code>().map_or("", |it| it.as_str());
+    let code = response.extensions().get::<Code>().map_or("", |code| code.as_str());
     let (who, person) = audited.person.unwrap_or((entry.who, entry.person));
     AuditEntry { who, person, outcome, code, details: audited.details, ..entry }
 }

@@ -36,7 +36,7 @@ pub(super) async fn follow(
             }
         })
     });
-    let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|it| it.ip());
+    let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|address| address.ip());
     let (gate, headers, began_ms) = (state.gate.clone(), request.headers().clone(), now_ms());
     let of_proxy =
         state.caller.person.clone().filter(|_| state.caller.credential == Credential::Proxy);
@@ -45,16 +45,17 @@ pub(super) async fn follow(
         // The groups in the proxy's headers may be outdated, so use the user's latest record.
         (Some(person), Some(watch)) => {
             let records = watch.read();
-            let latest = records.people.get(&person.id).map(|it| &it.value);
+            let latest = records.people.get(&person.id).map(|stored| &stored.value);
             let latest = latest
-                .filter(|it| it.seen_at_ms.max(it.signed_out_at_ms) >= began_ms)
+                .filter(|latest| latest.seen_at_ms.max(latest.signed_out_at_ms) >= began_ms)
                 .unwrap_or(person);
             latest.signed_out_at_ms < began_ms
                 && gate.user_permissions(&records, latest).scope == Scope::Admin
         }
-        _ => {
-            gate.authenticate(&headers, peer).await.is_ok_and(|it| it.rights.scope == Scope::Admin)
-        }
+        _ => gate
+            .authenticate(&headers, peer)
+            .await
+            .is_ok_and(|caller| caller.rights.scope == Scope::Admin),
     };
     let revoked = async move {
         while is_admin().await {

@@ -19,9 +19,12 @@ pub(super) async fn drain(
 ) -> Result<impl Reply<DrainingBody>, HttpError> {
     let DrainBody { force } = parse_json_body(request, "{}").await?;
     let asked = require_cluster(&state)?.request_drain(path_param(&path, "member"), force).await?;
-    let confirming =
-        asked.iter().filter(|it| confirms_drains(it)).map(|it| it.id.clone()).collect();
-    let members: Vec<_> = asked.into_iter().map(|it| it.id).collect();
+    let confirming = asked
+        .iter()
+        .filter(|member| confirms_drains(member))
+        .map(|member| member.id.clone())
+        .collect();
+    let members: Vec<_> = asked.into_iter().map(|member| member.id).collect();
     Ok((
         StatusCode::ACCEPTED,
         Audited::with(json!({"members": members, "force": force})),

@@ -96,8 +96,9 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
 pub(super) async fn describe(State(state): State<HttpState>) -> Json<Value> {
     let limits = state.root.limits();
     let settings = SchemaSettings::draft2020_12().for_serialize();
-    let mut schemas =
-        settings.with(|it| it.definitions_path = "/components/schemas".into()).into_generator();
+    let mut schemas = settings
+        .with(|settings| settings.definitions_path = "/components/schemas".into())
+        .into_generator();
     let mut paths = json!({});
     for operation in operations::all() {
         paths[operation.path][operation.method] = described(&operation, limits, &mut schemas);
@@ -118,8 +119,10 @@ pub(super) async fn describe(State(state): State<HttpState>) -> Json<Value> {
 }
 
 fn described(operation: &Operation, limits: RequestLimits, schemas: &mut SchemaGenerator) -> Value {
-    let in_path =
-        operation.path.split('/').filter_map(|it| it.strip_prefix('{')?.strip_suffix('}'));
+    let in_path = operation
+        .path
+        .split('/')
+        .filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
     let in_query = operation.parameters.iter().map(|name| {
         let mut told = parameter(name, "query", operation.required.contains(name));
         if let Some((least, most)) = bounds(operation, name, limits) {
@@ -157,7 +160,7 @@ fn described(operation: &Operation, limits: RequestLimits, schemas: &mut SchemaG
             json!({"required": true, "content": {operation.request_media: schema}});
     } else if operation.method == "post" {
         // A POST needs a JSON content type, which generated clients send only if there is a body.
-        let inlined = SchemaSettings::default().with(|it| it.inline_subschemas = true);
+        let inlined = SchemaSettings::default().with(|settings| settings.inline_subschemas = true);
         let schema = operation.request.map(|body| body(&mut inlined.into_generator()).to_value());
         let schema = schema.unwrap_or_else(|| json!({"type": "object"}));
         told["requestBody"] = json!({"required": true, "content": {JSON: {"schema": schema}}});
@@ -181,6 +184,7 @@ fn bounds(operation: &Operation, name: &str, limits: RequestLimits) -> Option<(u
 }
 
 fn parameter(name: &str, place: &str, required: bool) -> Value {
-    let (_, kind, meaning) = PARAMETERS.iter().find(|it| it.0 == name).copied().unwrap_or_default();
+    let (_, kind, meaning) =
+        PARAMETERS.iter().find(|parameter| parameter.0 == name).copied().unwrap_or_default();
     json!({"name": name, "in": place, "required": required, "description": meaning, "schema": {"type": kind}})
 }

@@ -49,7 +49,7 @@ pub(super) async fn show(
     let rights = call
         .gate
         .watch()
-        .map(|it| call.gate.user_permissions(&it.read(), &person))
+        .map(|watch| call.gate.user_permissions(&watch.read(), &person))
         .ok_or_else(unknown)?;
     Ok(Json(described(&call, Some(&person), &rights).await?))
 }
@@ -71,14 +71,15 @@ async fn described(
     person: Option<&Person>,
     rights: &Rights,
 ) -> Result<CallerBody, CodedError> {
-    let grants = grants::all(call).into_iter().filter(|it| Rule::is_for_whom(&it.grant, person));
+    let grants =
+        grants::all(call).into_iter().filter(|named| Rule::is_for_whom(&named.grant, person));
     Ok(CallerBody {
-        name: person.map(|it| it.name.clone()).unwrap_or_default(),
+        name: person.map(|person| person.name.clone()).unwrap_or_default(),
         credential: String::new(),
         scope: rights.scope,
         person: person.map(PersonBody::from),
-        grants: grants.filter(|_| call.gate.is_required()).map(|it| it.name).collect(),
-        accounts: person.map(|it| call.gate.list_accounts(&it.id)).unwrap_or_default(),
+        grants: grants.filter(|_| call.gate.is_required()).map(|grant| grant.name).collect(),
+        accounts: person.map(|person| call.gate.list_accounts(&person.id)).unwrap_or_default(),
         num_repositories: call.gate.readable(rights).await?.count(),
     })
 }
@@ -88,14 +89,20 @@ fn everybody(
     is_wanted: impl Fn(&Person) -> bool,
 ) -> Result<Vec<Person>, CodedError> {
     call.caller.require(Scope::Admin)?;
-    let Some(records) = call.gate.watch().map(|it| it.read()) else { return Ok(Vec::new()) };
-    Ok(records.people.values().map(|it| &it.value).filter(|it| is_wanted(it)).cloned().collect())
+    let Some(records) = call.gate.watch().map(|watch| watch.read()) else { return Ok(Vec::new()) };
+    Ok(records
+        .people
+        .values()
+        .map(|stored| &stored.value)
+        .filter(|person| is_wanted(person))
+        .cloned()
+        .collect())
 }
 
 fn named(call: &CallerContext, path: &PathParams) -> Result<Person, CodedError> {
     let name = path_param(path, "person").trim();
-    let mut found = everybody(call, |it| {
-        it.id == name || it.subject == name || it.name.eq_ignore_ascii_case(name)
+    let mut found = everybody(call, |person| {
+        person.id == name || person.subject == name || person.name.eq_ignore_ascii_case(name)
     })?;
     match found.len() {
         0 | 1 => found.pop().ok_or_else(unknown),

@@ -208,8 +208,8 @@ pub(super) async fn register(
 /// suggests.
 fn may_lead_elsewhere(source: &str) -> bool {
     let shown = ax_model::without_secrets(source).to_ascii_lowercase();
-    source.contains(|it: char| matches!(it, '\\' | '?' | '#') || it.is_control())
-        || ["%2e", "%2f", "%5c", "%25"].iter().any(|it| shown.contains(it))
+    source.contains(|c: char| matches!(c, '\\' | '?' | '#') || c.is_control())
+        || ["%2e", "%2f", "%5c", "%25"].iter().any(|escape| shown.contains(escape))
 }
 
 /// Requests the removal of a repository. Its files remain searchable until the removal completes.
@@ -370,17 +370,19 @@ fn annotate(
     let notes = progress.and_then(|progress| progress.notes.clone()).unwrap_or_default();
     let excluded = notes.excluded.into_iter();
     known.excluded =
-        excluded.map(|it| ExcludedPathBody { path: it.path, reason: it.reason }).collect();
+        excluded.map(|entry| ExcludedPathBody { path: entry.path, reason: entry.reason }).collect();
     let counts = notes.more_excluded.into_iter();
-    known.more_excluded =
-        counts.map(|it| ExcludedCountBody { reason: it.reason, num_paths: it.num_paths }).collect();
+    known.more_excluded = counts
+        .map(|count| ExcludedCountBody { reason: count.reason, num_paths: count.num_paths })
+        .collect();
     known.empty = notes.is_empty;
     known.warnings = notes.warnings;
     known.history = HistoryIndexBody::new(registration.history_depth, notes.history);
     known.warnings.extend(known.history.as_ref().and_then(HistoryIndexBody::warning));
     known.failing = progress.is_some_and(|progress| !progress.failure.is_empty());
-    known.progress = progress
-        .map(|it| IngestProgress { version: root.encode_token(&it.version), ..it.clone() }.into());
+    known.progress = progress.map(|progress| {
+        IngestProgress { version: root.encode_token(&progress.version), ..progress.clone() }.into()
+    });
 }
 
 #[cfg(test)]

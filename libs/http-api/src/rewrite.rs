@@ -27,6 +27,6 @@ pub(crate) async fn rewrite(
 
 /// Returns the `timeout` of a request that does much more than one search.
 pub(crate) fn time_limit(root: &Root, params: &Params) -> Result<Duration, CodedError> {
-    let given = Some(params.duration("timeout")?).filter(|it| !it.is_zero());
+    let given = Some(params.duration("timeout")?).filter(|timeout| !timeout.is_zero());
     Ok(given.unwrap_or(Duration::from_secs(60)).min(root.limits().max_timeout))
 }

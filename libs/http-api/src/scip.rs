@@ -53,12 +53,16 @@ pub(super) async fn list(
     let repo = parse_repo_name(params.required("repo")?)?;
     let (reader, call) = (call.root.clone(), call.with_managed_repos().await?);
     let is_registered = call.cluster.as_ref().is_none_or(|view| {
-        view.registrations.rows().get(repo.as_str()).is_some_and(|it| !it.removed)
+        view.registrations
+            .rows()
+            .get(repo.as_str())
+            .is_some_and(|registration| !registration.removed)
     });
     if !is_registered || !call.root.may_read(repo.as_str()) {
         return Err(unknown_repository(&repo).into());
     }
-    let uploads = call.scip.uploads(repo.as_str()).iter().map(|it| shown(it, &reader)).collect();
+    let uploads =
+        call.scip.uploads(repo.as_str()).iter().map(|upload| shown(upload, &reader)).collect();
     Ok(Json(ScipUploadsBody { uploads }))
 }
 
@@ -69,7 +73,7 @@ pub(super) async fn remove(
     let (reader, call) = (call.root.clone(), call.with_managed_repos().await?);
     call.scip.refresh().await?; // another node may have just received the upload
     let upload = call.scip.find(path_param(&path, "upload"));
-    let upload = upload.filter(|it| call.root.may_read(&it.repo)).ok_or_else(|| {
+    let upload = upload.filter(|upload| call.root.may_read(&upload.repo)).ok_or_else(|| {
         CodedError::new(Code::NotFound, "SCIP upload not found")
             .hint("run `ax scip list` to list a repository's uploads")
     })?;
@@ -112,7 +116,7 @@ async fn purged_content(
     repo: &RepoName,
 ) -> Result<PurgedContent, CodedError> {
     let found = require_cluster(call)?.get::<Registration>(repo.as_str()).await?;
-    let found = found.filter(|it| !it.value.removed && call.root.may_read(repo.as_str()));
+    let found = found.filter(|stored| !stored.value.removed && call.root.may_read(repo.as_str()));
     Ok(found.ok_or_else(|| unknown_repository(repo))?.value.purged.unwrap_or_default())
 }
 

@@ -39,8 +39,9 @@ pub(super) async fn rebuild_all(
 }
 
 fn accepted(asked: Vec<RequestedRebuild>) -> impl Reply<RebuildsBody> {
-    let audited =
-        Audited::with(json!({"shards": asked.iter().map(|it| it.shard.0).collect::<Vec<_>>()}));
+    let audited = Audited::with(
+        json!({"shards": asked.iter().map(|rebuild| rebuild.shard.0).collect::<Vec<_>>()}),
+    );
     let shards = asked.into_iter().map(AskedRebuildBody::from).collect();
     (StatusCode::ACCEPTED, audited, Json(RebuildsBody { shards }))
 }

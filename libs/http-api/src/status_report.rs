@@ -173,7 +173,7 @@ impl Status {
             load_failure: self
                 .shards
                 .load_fault(shard)
-                .map(|it| it.to_string())
+                .map(|error| error.to_string())
                 .unwrap_or_default(),
             replicas: self.peers.candidates(shard).into_iter().map(|peer| peer.id).collect(),
         }
@@ -207,7 +207,9 @@ impl Status {
         let (registrations, progress) = (cluster.registrations.rows(), cluster.progress.rows());
         let is_brief = listed == Listed::Brief && registrations.len() > MAX_ALWAYS_LISTED;
         let is_imported = |name: &str| {
-            progress.get(name).is_some_and(|it| it.phase == "done" && it.failure.is_empty())
+            progress
+                .get(name)
+                .is_some_and(|progress| progress.phase == "done" && progress.failure.is_empty())
         };
         let import = |(name, registration): (&String, &ax_cluster::Registration)| {
             let progress = progress.get(name).cloned().unwrap_or_default();

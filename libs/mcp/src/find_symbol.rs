@@ -62,8 +62,12 @@ pub(super) const LINE_BYTES: usize = 160;
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (root, cursor, limit) =
         (&state.root, Cursor::read(&args.cursor, &state.root)?, limit_or(args.limit, 30));
-    let mut parts =
-        args.name.trim().trim_end_matches("()").rsplit(['.', ':', '#']).filter(|it| !it.is_empty());
+    let mut parts = args
+        .name
+        .trim()
+        .trim_end_matches("()")
+        .rsplit(['.', ':', '#'])
+        .filter(|part| !part.is_empty());
     let name = parts.next().ok_or_else(|| CodedError::new(Code::QuerySyntax, "`name` is empty"))?;
     let container = parts.next();
     let scope = Scope::of(state, &args.repo, &args.branch).await?;
@@ -113,7 +117,7 @@ async fn definitions(
 ) -> Result<(Answer, String), CodedError> {
     let answer = Lookups::new(root).symbols(search.question, &Origin::default(), options).await?;
     let (mut found, mut more, mut notes) = (answer.found, answer.summary.more, Vec::new());
-    match found.iter().position(|it| it.class != NameClass::Exact) {
+    match found.iter().position(|symbol| symbol.class != NameClass::Exact) {
         Some(0) => notes.push("No exact match; showing symbols that contain this name.".to_owned()),
         Some(exact) => {
             found.truncate(exact);
@@ -121,16 +125,18 @@ async fn definitions(
         }
         None => {}
     }
-    let is_elsewhere = |it: &Symbol| container.is_some() && it.container.as_deref() != container;
+    let is_elsewhere =
+        |symbol: &Symbol| container.is_some() && symbol.container.as_deref() != container;
     found.chunks_mut(COUNTED).for_each(|lot| lot.sort_by_key(is_elsewhere));
     if let Some(container) = container {
-        let num = found.iter().filter(|it| it.container.as_deref() == Some(container)).count();
+        let num =
+            found.iter().filter(|symbol| symbol.container.as_deref() == Some(container)).count();
         notes.extend((num < found.len()).then(|| format!("Definitions in `{container}`: {num}.")));
     }
     let told = Answer {
         totals: counted(found.len() as u64, "definition", !more && !answer.summary.partial),
         unit: "definitions",
-        entries: found.iter().map(|it| definition_entry(scope, it, "")).collect(),
+        entries: found.iter().map(|symbol| definition_entry(scope, symbol, "")).collect(),
         more,
         notes: notes.into_iter().chain(describe_stale(&answer.summary.stale)).collect(),
         ..Answer::default()
@@ -150,7 +156,7 @@ async fn uses(
     let filter = ReferenceFilter { language, repo, max_per_file: USES, ..Default::default() };
     let branch = Some(scope.branch.clone()).filter(|branch| branch != "*");
     let mut found = state.navigator().references_by_name(name, branch, &filter, options).await?;
-    found.files.chunks_mut(COUNTED).for_each(|lot| lot.sort_by_key(|it| !it.file.by_syntax));
+    found.files.chunks_mut(COUNTED).for_each(|lot| lot.sort_by_key(|found| !found.file.by_syntax));
     let version = found.summary.version.clone();
     Ok((references_answer(scope, found, false), version))
 }
@@ -174,8 +180,9 @@ pub(super) fn references_answer(scope: &Scope, found: References, shows_certaint
         let mut about = counted(file.num_occurrences, "use", true);
         about.extend(shows_certainty.then(|| format!(", {}", best.label())));
         about += if file.by_syntax { "" } else { ", matched as plain text" };
-        let label =
-            |it: Certainty| if it < best { format!(" ({})", it.label()) } else { String::new() };
+        let label = |certainty: Certainty| {
+            if certainty < best { format!(" ({})", certainty.label()) } else { String::new() }
+        };
         let form = |num: usize| {
             let lines = found.lines().take(num).map(|(on_line, certainty)| {
                 let first = &on_line[0];
@@ -189,7 +196,7 @@ pub(super) fn references_answer(scope: &Scope, found: References, shows_certaint
         }
     };
     let total = counted(
-        files.iter().map(|it| it.file.num_occurrences).sum(),
+        files.iter().map(|found| found.file.num_occurrences).sum(),
         "use",
         !summary.more && !summary.partial,
     );
@@ -198,7 +205,7 @@ pub(super) fn references_answer(scope: &Scope, found: References, shows_certaint
         unit: "files",
         entries: files.iter().map(entry).collect(),
         more: summary.more,
-        is_excerpt: files.iter().any(|it| it.file.num_occurrences > u64::from(USES)),
+        is_excerpt: files.iter().any(|found| found.file.num_occurrences > u64::from(USES)),
         notes: Vec::from_iter(describe_stale(&summary.stale)),
         ..Answer::default()
     }

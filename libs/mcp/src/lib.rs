@@ -140,8 +140,11 @@ impl ServerHandler for Server {
         }
         let mut arguments = request.arguments.unwrap_or_default();
         arguments.retain(|_, value| !value.is_null()); // some clients send null if omitted
-        let of_request =
-            context.extensions.get::<Parts>().map(|it| it.extensions.clone()).unwrap_or_default();
+        let of_request = context
+            .extensions
+            .get::<Parts>()
+            .map(|parts| parts.extensions.clone())
+            .unwrap_or_default();
         let call = context.ct.run_until_cancelled(self.0.call(
             &request.name,
             arguments.into(),
@@ -231,7 +234,8 @@ fn told(fault: &CodedError) -> String {
 /// Builds a tool definition, using the doc comment of `T` as its description. Subschemas are
 /// inlined, because some models do not follow `$ref`.
 fn tool<T: JsonSchema>(name: &'static str) -> Tool {
-    let settings = SchemaSettings::draft2020_12().with(|it| it.inline_subschemas = true);
+    let settings =
+        SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
     let schema = settings.into_generator().into_root_schema_for::<T>();
     let mut schema: JsonObject = schema.as_object().cloned().unwrap_or_default();
     let description = schema["description"].as_str().unwrap_or_default().replace('\n', " ");

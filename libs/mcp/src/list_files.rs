@@ -53,7 +53,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         totals: counted((before + paths.len()) as u64, "path", !summary.more && !summary.partial),
         unit: "paths",
         before,
-        entries: paths.iter().map(|it| Entry::plain(it.path.clone())).collect(),
+        entries: paths.iter().map(|file| Entry::plain(file.path.clone())).collect(),
         more: summary.more,
         notes: Vec::from_iter(describe_stale(&summary.stale)),
         ..Answer::default()

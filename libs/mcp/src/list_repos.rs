@@ -64,10 +64,10 @@ fn find_entry(page: &RepositoryPage, name: &str) -> Entry {
 /// Renders a repository in three forms: with all branches, with the default branch, and name only.
 fn entry(repo: &Repository) -> Entry {
     let (default, others): (Vec<_>, Vec<_>) =
-        repo.branches.iter().partition(|it| it.name == repo.default_branch);
+        repo.branches.iter().partition(|branch| branch.name == repo.default_branch);
     let default: String =
-        default.iter().map(|it| format!("; {}@{:.10}", it.name, it.commit)).collect();
-    let others: String = others.iter().map(|it| format!(", {}", it.name)).collect();
+        default.iter().map(|branch| format!("; {}@{:.10}", branch.name, branch.commit)).collect();
+    let others: String = others.iter().map(|branch| format!(", {}", branch.name)).collect();
     let short = format!("{}: {}{default}", repo.name, counted(repo.num_files, "file", true));
     Entry {
         heading: String::new(),

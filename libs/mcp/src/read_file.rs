@@ -115,7 +115,10 @@ async fn near(root: &Root, Scope { repo, branch }: Scope, path: &str) -> String 
     let found = Lookups::new(root)
         .paths(PathQuestion { repo, branch, letters, limit: 3, ..Default::default() })
         .await;
-    let near: String =
-        found.iter().flat_map(|it| &it.found).map(|it| format!("{}? ", it.path)).collect();
+    let near: String = found
+        .iter()
+        .flat_map(|response| &response.found)
+        .map(|file| format!("{}? ", file.path))
+        .collect();
     format!("{near}use list_files to see the contents of a directory")
 }

@@ -113,8 +113,8 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
 
 fn definitions_answer(scope: &Scope, definitions: Definitions, noun: &str) -> Answer {
     let Definitions { found, external, summary, .. } = definitions;
-    let entry = |it: &Definition| {
-        definition_entry(scope, &it.symbol, &format!(" ({})", it.certainty.label()))
+    let entry = |definition: &Definition| {
+        definition_entry(scope, &definition.symbol, &format!(" ({})", definition.certainty.label()))
     };
     let external = external.map(|library| format!("Defined in `{library}`, which is not indexed."));
     let notes = [external, describe_stale(&summary.stale)];

@@ -36,8 +36,8 @@ pub(super) async fn run(call: &CallerContext, args: Arguments) -> Result<String,
         unit: "rows",
         entries: text
             .lines()
-            .filter(|it| !it.is_empty())
-            .map(|it| Entry::plain(it.to_owned()))
+            .filter(|line| !line.is_empty())
+            .map(|line| Entry::plain(line.to_owned()))
             .collect(),
         is_excerpt: text.contains("which the JSON format lists"),
         ..Answer::default()

@@ -39,7 +39,7 @@ impl Scope {
             return Ok(Self { repo: String::new(), branch });
         }
         let repo = repository(state, repo.trim()).await?;
-        let indexed: Vec<&str> = repo.branches.iter().map(|it| it.name.as_str()).collect();
+        let indexed: Vec<&str> = repo.branches.iter().map(|branch| branch.name.as_str()).collect();
         if matches!(branch.as_str(), "" | "*") || indexed.contains(&branch.as_str()) {
             return Ok(Self { repo: repo.name, branch });
         }
@@ -148,10 +148,10 @@ pub(super) async fn why_nothing(root: &Root, filters: &[(&'static str, Atom)]) -
         let matters =
             |reason: &str| largest.len() <= NAMED || !matches!(reason, "binary" | "symlink");
         // The text of a file that crashed a parser is searched like any other.
-        let skipped = skipped.iter().filter(|it| {
-            it.reason != "parser-crash" && matters(&it.reason) && is_searched(&it.path)
+        let skipped = skipped.iter().filter(|file| {
+            file.reason != "parser-crash" && matters(&file.reason) && is_searched(&file.path)
         });
-        named.extend(skipped.map(|it| format!("{repo}:{} ({})", it.path, it.reason)));
+        named.extend(skipped.map(|file| format!("{repo}:{} ({})", file.path, file.reason)));
     }
     let named: Vec<String> = named.into_iter().take(NAMED).collect();
     (!named.is_empty()).then(|| {
@@ -185,8 +185,10 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, CodedEr
     if all.len() == MAX_SIMILAR as usize {
         all = state.root.all_repositories().await?.repositories;
     }
-    let mut near: Vec<&Repository> =
-        all.iter().filter(|it| format!("/{}", it.name.to_lowercase()).ends_with(&end)).collect();
+    let mut near: Vec<&Repository> = all
+        .iter()
+        .filter(|repo| format!("/{}", repo.name.to_lowercase()).ends_with(&end))
+        .collect();
     if let [only] = near[..] {
         return Ok(only.clone());
     }
@@ -197,9 +199,9 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, CodedEr
         ));
     }
     if near.is_empty() {
-        near.extend(all.iter().filter(|it| it.name.to_lowercase().contains(last)));
+        near.extend(all.iter().filter(|repo| repo.name.to_lowercase().contains(last)));
     }
-    let near: String = near.iter().take(NAMED).map(|it| format!("{}? ", it.name)).collect();
+    let near: String = near.iter().take(NAMED).map(|repo| format!("{}? ", repo.name)).collect();
     Err(CodedError::new(Code::UnknownRepository, format!("repository `{name}` not found"))
         .hint(format!("{near}use list_repos to see all repository names")))
 }

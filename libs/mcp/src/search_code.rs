@@ -97,7 +97,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     let is_typed = args.mode == Mode::Query
         && query_parsing::parse(&typed, root.deadline())
             .await
-            .is_ok_and(|it| it.to_string() == query.to_string());
+            .is_ok_and(|parsed| parsed.to_string() == query.to_string());
     let query = if is_typed { typed } else { query.to_string() };
     let context_lines = args.context_lines.min(10);
     let options =
@@ -122,11 +122,11 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
             );
         }
     }
-    answer.notes.extend(summary.advice.iter().filter_map(|it| {
-        match it.query.as_str() {
-            "" => Some(it.text.clone()),
+    answer.notes.extend(summary.advice.iter().filter_map(|advice| {
+        match advice.query.as_str() {
+            "" => Some(advice.text.clone()),
             query => (is_typed || summary.num_files == 0)
-                .then(|| format!("{} mode=query, query={query}", it.text)),
+                .then(|| format!("{} mode=query, query={query}", advice.text)),
         }
     }));
     if is_question && summary.groups.is_empty() {
@@ -155,7 +155,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     let groups = summary
         .groups
         .iter()
-        .map(|it| format!("{} ({})", it.name, counted(it.num_files, "file", true)));
+        .map(|group| format!("{} ({})", group.name, counted(group.num_files, "file", true)));
     answer.entries.extend(groups.map(Entry::plain));
     Ok(answer.ranked(&state.root, &cursor, limit, args.max_tokens))
 }
@@ -167,7 +167,7 @@ async fn build_query(root: &Root, args: &Arguments) -> Result<Query, CodedError>
         Mode::Literal => Some(text(Pattern::text(&args.query), Field::Content)),
         Mode::Regex => Some(text(Pattern::regex(&args.query)?, Field::Content)),
         Mode::Keyword => Expr::any(
-            keywords(&args.query).into_iter().map(|it| text(Pattern::text(it), Field::Either)),
+            keywords(&args.query).into_iter().map(|word| text(Pattern::text(word), Field::Either)),
         ),
         Mode::Question => return Ok(Query::with_mode(ax_query::Mode::Question, &args.query)),
         Mode::Structural => return Ok(Query::with_mode(ax_query::Mode::Structural, &args.query)),
@@ -197,10 +197,10 @@ async fn build_query(root: &Root, args: &Arguments) -> Result<Query, CodedError>
 /// Returns the first significant words of `text`, or its first words if none is significant.
 fn keywords(text: &str) -> Vec<&str> {
     let words =
-        || text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|it| !it.is_empty());
+        || text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty());
     let mut seen: std::collections::HashSet<String> =
         FILLERS.split(' ').map(String::from).collect();
-    let telling = words().filter(|it| it.len() > 2 && seen.insert(it.to_lowercase()));
+    let telling = words().filter(|word| word.len() > 2 && seen.insert(word.to_lowercase()));
     let telling: Vec<&str> = telling.take(MOST_KEYWORDS).collect();
     if telling.is_empty() { words().take(MOST_KEYWORDS).collect() } else { telling }
 }
@@ -216,7 +216,7 @@ async fn totals(root: &Root, query: &str, found: &Summary, may_count: bool) -> S
             .search_auxiliary(query, options)
             .await
             .ok()
-            .and_then(|it| it.summary);
+            .and_then(|response| response.summary);
     }
     let all = all.as_ref().filter(|all| all.num_files >= found.num_files).unwrap_or(found);
     let is_all = !all.more && !all.partial;

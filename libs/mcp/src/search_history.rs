@@ -41,7 +41,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
     let groups = summary
         .groups
         .iter()
-        .map(|it| format!("{} ({})", it.name, counted(it.num_files, "commit", true)));
+        .map(|group| format!("{} ({})", group.name, counted(group.num_files, "commit", true)));
     let answer = Answer {
         totals: counted(summary.num_files, "commit", !summary.more && !summary.partial),
         unit: "commits",

@@ -83,7 +83,9 @@ impl Navigator {
         let Some(PreciseDefinitions { symbols, external }) = precise else { return Ok(resolution) };
         let precise: Vec<Target> = symbols.iter().map(target).collect();
         let is_precise = |found: &Target| {
-            precise.iter().any(|it| it.file == found.file && it.position == found.position)
+            precise
+                .iter()
+                .any(|target| target.file == found.file && target.position == found.position)
         };
         Ok(match resolution {
             // The resolver's targets also say whether they are local.
@@ -106,7 +108,7 @@ impl Navigator {
         let (certain, by_name) =
             futures::try_join!(self.certain_definitions(session), session.name_matches(language))?;
         let (mut found, external) = certain;
-        found.retain(|it| passes_filter(&it.symbol.language, language));
+        found.retain(|definition| passes_filter(&definition.symbol.language, language));
         let is_fallback = found.is_empty() && external.is_none();
         if is_fallback {
             found = with_certainty(by_name.found, Certainty::Name);

@@ -32,7 +32,10 @@ impl Navigator {
         let (files, summary) = match found.is_empty() {
             true => session.files_with_name(&resolution, &filter).await?,
             false => {
-                let precise = found.iter().map(|it| (&*it.symbol.repo, &*it.symbol.path)).collect();
+                let precise = found
+                    .iter()
+                    .map(|definition| (&*definition.symbol.repo, &*definition.symbol.path))
+                    .collect();
                 self.uncovered_files(&session, &resolution, &filter, precise).await?
             }
         };
@@ -68,7 +71,7 @@ impl Navigator {
             }
             found.extend(session.definitions(&resolved).await);
         }
-        found.retain(|it| passes_filter(&it.symbol.language, language));
+        found.retain(|definition| passes_filter(&definition.symbol.language, language));
         let (found, more) = session.options.page(found);
         Ok(Definitions { found, external: None, limited, summary: session.finish(summary, more) })
     }

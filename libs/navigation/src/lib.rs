@@ -110,6 +110,6 @@ fn may_refer(from: &str, to: &str) -> bool {
 
 /// Checks whether `language` passes a filter, which is a language's name or alias, or empty.
 fn passes_filter(language: &str, filter: &str) -> bool {
-    let is_related = |it: &ax_syntax::Language| ax_resolve::are_related(it.name, language);
+    let is_related = |wanted: &ax_syntax::Language| ax_resolve::are_related(wanted.name, language);
     filter.is_empty() || ax_syntax::find_language(filter).is_some_and(is_related)
 }

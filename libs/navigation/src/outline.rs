@@ -44,7 +44,8 @@ impl Navigator {
 }
 
 fn outline_body(file: &SourceFile, budget: &Budget) -> OutlineBody {
-    let parsed = find_language(&file.language).map(|it| outline(it, &file.text, budget));
+    let parsed =
+        find_language(&file.language).map(|language| outline(language, &file.text, budget));
     let (definitions, unparsed) = match parsed {
         Some(Ok(Some(found))) => (found.definitions, None),
         Some(Err(error)) => (Vec::new(), Some(error.to_string())),
@@ -65,11 +66,11 @@ fn outline_body(file: &SourceFile, budget: &Budget) -> OutlineBody {
 
 fn symbol_body(file: &SourceFile, row: &OutlineRow<'_>) -> OutlineSymbolBody {
     let (line, col) = file.position(row.start);
-    let last_byte = row.definition.map_or(0, |it| it.whole_end.saturating_sub(1));
+    let last_byte = row.definition.map_or(0, |definition| definition.whole_end.saturating_sub(1));
     OutlineSymbolBody {
         name: row.name.to_owned(),
-        kind: row.definition.map_or("container", |it| it.kind.as_str()).to_owned(),
-        container: row.definition.and_then(|it| it.container.clone()),
+        kind: row.definition.map_or("container", |definition| definition.kind.as_str()).to_owned(),
+        container: row.definition.and_then(|definition| definition.container.clone()),
         depth: row.depth as u32,
         line,
         col,

@@ -44,7 +44,8 @@ impl Navigator {
         } else {
             // Without precise references, a covered file is resolved like any other.
             let (candidates, summary) = if has_precise {
-                let precise = files.iter().map(|it| (&*it.file.repo, &*it.file.path)).collect();
+                let precise =
+                    files.iter().map(|found| (&*found.file.repo, &*found.file.path)).collect();
                 self.uncovered_files(&session, &resolution, filter, precise).await?
             } else {
                 session.files_with_name(&resolution, filter).await?
@@ -105,7 +106,8 @@ impl Navigator {
             linked.insert(&session.cursor.file.repo);
             files.retain(|file| {
                 let is_covered = covered.next() == Some(true) && linked.contains(&*file.repo);
-                !is_covered && !precise.iter().any(|it| *it == (&*file.repo, &*file.path))
+                !is_covered
+                    && !precise.iter().any(|location| *location == (&*file.repo, &*file.path))
             });
         }
         Ok((files, summary))
@@ -137,11 +139,11 @@ impl Session<'_> {
         let own_file = Some(cursor.file.as_references()).filter(|file| filter.allows(file));
         let question = match resolution {
             Resolution::Resolved(targets) => {
-                if targets.iter().all(|it| it.is_local && it.file == cursor.file_id()) {
+                if targets.iter().all(|target| target.is_local && target.file == cursor.file_id()) {
                     return Ok((Vec::from_iter(own_file), self.summary().await?));
                 }
                 // The cursor may be on an alias.
-                question(targets.first().map_or(&cursor.place.name, |it| &it.name), filter)
+                question(targets.first().map_or(&cursor.place.name, |target| &target.name), filter)
             }
             _ => ReferenceQuestion {
                 max_per_file: filter.max_per_file.max(MIN_CHECKED_PER_FILE),

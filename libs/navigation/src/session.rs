@@ -135,7 +135,10 @@ impl<'a> Session<'a> {
             .await
             .into_iter();
         // A node of an older release returns fuzzy matches.
-        found.filter(|it| is_match(&it.path)).map(|it| FileId::new(it.repo, it.path)).collect()
+        found
+            .filter(|file| is_match(&file.path))
+            .map(|file| FileId::new(file.repo, file.path))
+            .collect()
     }
 
     /// Converts the resolver's results, and leaves out those whose file is no longer readable.

@@ -86,7 +86,7 @@ pub(super) async fn check(
                 // A push may have changed the file since the index listed it.
                 (file.blob, file.branches) = (source.blob.clone(), source.branches.clone());
                 let shown = found.iter().take(filter.max_per_file as usize);
-                shown.filter_map(|it| with_text(&source, it)).collect()
+                shown.filter_map(|occurrence| with_text(&source, occurrence)).collect()
             }
         };
         let (occurrences, certainties) = found.into_iter().unzip();
@@ -119,15 +119,15 @@ fn keep(
             }
         }));
         listed.sort_by_key(|found| (found.position.line, found.position.column));
-        listed.retain(|it| certainty(it.verdict) >= Some(minimum));
+        listed.retain(|occurrence| certainty(occurrence.verdict) >= Some(minimum));
         return Kept::Listed(listed);
     }
     let unfetched = file.num_occurrences.saturating_sub(indexed.len() as u64);
-    let judged = indexed.into_iter().filter_map(|it| {
-        let at = Position { line: it.line, column: it.column };
+    let judged = indexed.into_iter().filter_map(|occurrence| {
+        let at = Position { line: occurrence.line, column: occurrence.column };
         let found = resolver.map(|resolver| resolver.definitions(&id, at));
         let verdict = found.map_or(Verdict::Unknown, |found| compare(symbol, &found));
-        Some((it, certainty(verdict).filter(|certainty| *certainty >= minimum)?))
+        Some((occurrence, certainty(verdict).filter(|certainty| *certainty >= minimum)?))
     });
     let judged: Vec<_> = judged.collect();
     let counts_unfetched = minimum == Certainty::Name;
@@ -140,7 +140,9 @@ fn compare(symbol: &Resolution, occurrence: &Resolution) -> Verdict {
     match (symbol, occurrence) {
         (External(library), External(other)) if library == other => Verdict::Same,
         (External(_), External(_) | Resolved(_)) => Verdict::Different,
-        (Unresolved, Resolved(found)) if found.iter().all(|it| it.is_local) => Verdict::Different,
+        (Unresolved, Resolved(found)) if found.iter().all(|target| target.is_local) => {
+            Verdict::Different
+        }
         _ => Verdict::Unknown,
     }
 }

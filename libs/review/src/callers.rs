@@ -38,7 +38,7 @@ impl Review<'_> {
             .iter()
             .chain(&all)
             .map(|file| &file.repo)
-            .filter(|it| seen.insert(*it))
+            .filter(|repo| seen.insert(*repo))
             .collect();
         let (navigator, cursor) = (self.navigator, self.indexed_definition(old).await);
         let max = self.root.limits().cap(MAX_REPOSITORIES);
@@ -65,27 +65,33 @@ impl Review<'_> {
             };
 
             is_cut |= found.summary.more;
-            for it in &found.files {
+            for references in &found.files {
                 let has_namesake = old.container.is_none()
-                    && it.file.occurrences.iter().any(|it| it.is_definition);
+                    && references
+                        .file
+                        .occurrences
+                        .iter()
+                        .any(|occurrence| occurrence.is_definition);
                 let is_related = !has_namesake
-                    && related.iter().any(|file| file.repo == *repo && file.path == it.file.path);
-                for (line, certainty) in it.lines() {
+                    && related
+                        .iter()
+                        .any(|file| file.repo == *repo && file.path == references.file.path);
+                for (line, certainty) in references.lines() {
                     let is_caller = is_related || certainty > Certainty::Name;
                     let list = if is_caller { &mut callers } else { &mut name_matches };
                     list.push(CodeLine {
                         certainty,
-                        ..code_line(repo, &it.file.path, line[0].line, &line[0].text)
+                        ..code_line(repo, &references.file.path, line[0].line, &line[0].text)
                     });
                 }
             }
         }
         if old.container.as_deref() == Some(name) {
             // Other uses of the class do not call its constructor.
-            callers.retain(|it| {
+            callers.retain(|caller| {
                 ["(", "<", ".new", "::new", ")", " {"]
                     .iter()
-                    .any(|next| it.text.contains(&format!("{name}{next}")))
+                    .any(|next| caller.text.contains(&format!("{name}{next}")))
             });
         }
         if is_cut {
@@ -94,7 +100,7 @@ impl Review<'_> {
                 format!("the name of {} is too common to check all of its uses", old.full_name()),
             );
         }
-        callers.sort_by_key(|it| std::cmp::Reverse(it.certainty));
+        callers.sort_by_key(|caller| std::cmp::Reverse(caller.certainty));
         callers.truncate(MAX_CALLERS);
         name_matches.truncate(MAX_CALLERS);
         Ok([callers, name_matches])
@@ -105,7 +111,8 @@ impl Review<'_> {
         name: Expr,
         also: Option<Expr>,
     ) -> Result<(Vec<FileMatch>, bool), CodedError> {
-        let elsewhere = Matcher::whole(self.repo()).map(|it| Expr::Atom(Atom::Repo(it)).negate());
+        let elsewhere =
+            Matcher::whole(self.repo()).map(|matcher| Expr::Atom(Atom::Repo(matcher)).negate());
         let conditions = [also, elsewhere].into_iter().flatten().chain([name]);
         self.search(format!("{} branch:HEAD select:file", Expr::And(conditions.collect()))).await
     }
@@ -135,7 +142,7 @@ impl Review<'_> {
             return Ok(None);
         }
         let project = self.repo().rsplit('/').next().unwrap_or_default();
-        let stem = old.path.rsplit_once('.').map_or(&*old.path, |it| it.0);
+        let stem = old.path.rsplit_once('.').map_or(&*old.path, |split| split.0);
         // In a workspace, a package is named after the folder that contains its sources.
         let member = stem.split_once("/src/").and_then(|(folder, _)| folder.rsplit('/').next());
         let package = member.or(stem.split('/').find(|part| !GENERIC.contains(part)));
@@ -153,10 +160,14 @@ impl Review<'_> {
             .await
             .ok()?
             .ok()?;
-        let is_same = |it: &&Declared| {
-            it.name == old.called_name() && (it.container == old.container || it.name != old.name)
+        let is_same = |definition: &&Declared| {
+            definition.name == old.called_name()
+                && (definition.container == old.container || definition.name != old.name)
         };
-        let found = all.iter().filter(is_same).min_by_key(|it| it.signature != old.signature)?;
+        let found = all
+            .iter()
+            .filter(is_same)
+            .min_by_key(|definition| definition.signature != old.signature)?;
         let (repo, path, line) =
             (self.repo().to_owned(), old.path.clone(), (*found.lines.start()).into());
         let place = PlaceQuestion {

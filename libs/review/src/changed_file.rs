@@ -112,7 +112,7 @@ fn apply(diff: &FileDiff, old: &str) -> String {
 fn split_tests(text: &str) -> (&str, &str) {
     let is_last_item = |at: &usize| {
         text[*at..].trim_end().matches("\n}").count() == 1
-            && text[*at..].lines().nth(1).is_some_and(|it| it.ends_with('{'))
+            && text[*at..].lines().nth(1).is_some_and(|line| line.ends_with('{'))
     };
     text.split_at(text.rfind("#[cfg(test)]\nmod ").filter(is_last_item).unwrap_or(text.len()))
 }

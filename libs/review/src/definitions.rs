@@ -89,35 +89,36 @@ pub(super) fn declared(path: &str, text: &str) -> Result<Vec<Declared>, OutlineE
         [0].into_iter().chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
     let line_at = |offset: usize| starts.partition_point(|start| *start <= offset);
     let (mut all, mut function_end) = (Vec::new(), 0);
-    for it in outline.definitions {
-        let line = line_at(it.start);
+    for definition in outline.definitions {
+        let line = line_at(definition.start);
         // Skip local definitions, and those in minified code.
-        if it.start < function_end
-            || it.kind == Kind::Module
-            || it.start - starts[line - 1] > MAX_SIGNATURE_BYTES
+        if definition.start < function_end
+            || definition.kind == Kind::Module
+            || definition.start - starts[line - 1] > MAX_SIGNATURE_BYTES
         {
             continue;
         }
-        let is_function = matches!(it.kind, Kind::Function | Kind::Method);
-        function_end = if is_function { it.whole_end } else { function_end };
+        let is_function = matches!(definition.kind, Kind::Function | Kind::Method);
+        function_end = if is_function { definition.whole_end } else { function_end };
         // The return type may be on the line above the name.
         let has_type_above = is_function
-            && text.as_bytes()[starts[line - 1]..it.start].trim_ascii().is_empty()
+            && text.as_bytes()[starts[line - 1]..definition.start].trim_ascii().is_empty()
             && line > 1
-            && it.container.as_ref() != Some(&it.name)
+            && definition.container.as_ref() != Some(&definition.name)
             && matches!(language.name, "C" | "C++" | "C#" | "Java");
         let signature = signature(
             text,
             starts[line - 1 - usize::from(has_type_above)],
-            &it,
+            &definition,
             &outline.prose,
             language.name,
         );
-        let lines = line as u32..=line_at(it.whole_end.saturating_sub(1)).max(line) as u32;
-        let column = text.get(starts[line - 1]..it.start).map_or(0, |before| before.chars().count())
-            as u32
+        let lines = line as u32..=line_at(definition.whole_end.saturating_sub(1)).max(line) as u32;
+        let column = text
+            .get(starts[line - 1]..definition.start)
+            .map_or(0, |before| before.chars().count()) as u32
             + 1;
-        let Definition { name, container, kind, .. } = it;
+        let Definition { name, container, kind, .. } = definition;
         all.push(Declared {
             name,
             container,
@@ -136,15 +137,15 @@ pub(super) fn declared(path: &str, text: &str) -> Result<Vec<Declared>, OutlineE
 fn signature(
     text: &str,
     start: usize,
-    it: &Definition,
+    definition: &Definition,
     prose: &[Range<usize>],
     language: &str,
 ) -> String {
     let (is_function, mut found, mut depth) =
-        (matches!(it.kind, Kind::Function | Kind::Method), String::new(), 0);
+        (matches!(definition.kind, Kind::Function | Kind::Method), String::new(), 0);
     for (at, c) in text[start..]
         .char_indices()
-        .take(MAX_SIGNATURE_BYTES.max(it.whole_end.saturating_sub(start)))
+        .take(MAX_SIGNATURE_BYTES.max(definition.whole_end.saturating_sub(start)))
         .map(|(at, c)| (start + at, c))
     {
         if let Some(range) = prose
@@ -166,17 +167,17 @@ fn signature(
                 if is_function {
                     found.contains(')')
                 } else {
-                    it.kind != Kind::Type
+                    definition.kind != Kind::Type
                 }
             }
-            ',' => matches!(it.kind, Kind::Field | Kind::Variant) && language != "Go",
-            ' ' | '\t' => it.kind == Kind::Macro,
+            ',' => matches!(definition.kind, Kind::Field | Kind::Variant) && language != "Go",
+            ' ' | '\t' => definition.kind == Kind::Macro,
             _ => false,
         };
-        if at >= it.end && depth == 0 && is_end {
+        if at >= definition.end && depth == 0 && is_end {
             break;
         }
-        if at >= it.end {
+        if at >= definition.end {
             let opens = "([{".contains(c)
                 || c == '<'
                     && found.ends_with(char::is_alphanumeric)
@@ -187,9 +188,9 @@ fn signature(
         }
         found.push(c);
         // An earlier definition on the same line is not part of this one.
-        if at < it.start
+        if at < definition.start
             && (matches!(c, '{' | ';' | '}')
-                || c == ',' && (it.kind == Kind::Variant || language == "Rust"))
+                || c == ',' && (definition.kind == Kind::Variant || language == "Rust"))
         {
             found.clear();
         }
@@ -234,7 +235,10 @@ mod tests {
                 "class A|void f(int a) throws E",
             ),
         ] {
-            let found = super::declared(path, text).unwrap().into_iter().map(|it| it.signature);
+            let found = super::declared(path, text)
+                .unwrap()
+                .into_iter()
+                .map(|definition| definition.signature);
             assert_eq!(found.collect::<Vec<_>>().join("|"), expected);
         }
     }

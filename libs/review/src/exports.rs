@@ -15,7 +15,7 @@ static STATEMENTS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
         r"(?m)^[ \t]*pub (?:use ([^;]*)|mod (\w+))",
         r"(?m)^export *(?:type *)?(?:\{([^}]*)\}|(\*(?: as \w+)?)[^;\n]*)",
     ]
-    .map(|it| Regex::new(it).expect("the regex is valid"))
+    .map(|pattern| Regex::new(pattern).expect("the regex is valid"))
 });
 
 pub(super) fn exports(path: &str, text: &str) -> Result<Vec<Declared>, OutlineError> {
@@ -33,9 +33,11 @@ pub(super) fn exports(path: &str, text: &str) -> Result<Vec<Declared>, OutlineEr
     for found in statement.captures_iter(&code) {
         let Range { start, end } = found.get_match().range();
         line += code[std::mem::replace(&mut counted, start)..start].matches('\n').count() as u32;
-        enclosing.extend(std::iter::from_fn(|| definitions.next_if(|it| it.start < start)));
-        enclosing.retain(|it| it.whole_end > start);
-        if enclosing.iter().any(|it| it.kind != Kind::Module) {
+        enclosing.extend(std::iter::from_fn(|| {
+            definitions.next_if(|definition| definition.start < start)
+        }));
+        enclosing.retain(|definition| definition.whole_end > start);
+        if enclosing.iter().any(|definition| definition.kind != Kind::Module) {
             continue;
         }
         let words: Vec<_> = text.get(start..end).unwrap_or_default().split_whitespace().collect();
@@ -43,7 +45,7 @@ pub(super) fn exports(path: &str, text: &str) -> Result<Vec<Declared>, OutlineEr
         let items = found.iter().skip(1).flatten().flat_map(|list| list.as_str().split(','));
         all.extend(items.filter_map(exported_name).map(|name| Declared {
             name: name.to_owned(),
-            container: enclosing.last().map(|it| it.name.clone()),
+            container: enclosing.last().map(|definition| definition.name.clone()),
             kind: Kind::Module,
             language: language.name,
             path: path.to_owned(),
@@ -78,7 +80,9 @@ pub(super) fn is_public(export: &Declared) -> bool {
 /// Returns the last name of an item such as `a::{b as c`.
 fn exported_name(item: &str) -> Option<&str> {
     let mut words = item.rsplit(|c: char| !c.is_alphanumeric() && !"_$*".contains(c));
-    words.find(|it| !matches!(*it, "" | "self")).filter(|it| !matches!(*it, "_" | "default"))
+    words
+        .find(|word| !matches!(*word, "" | "self"))
+        .filter(|word| !matches!(*word, "_" | "default"))
 }
 
 #[cfg(test)]
@@ -115,7 +119,7 @@ mod tests {
                 .unwrap()
                 .into_iter()
                 .filter(is_public)
-                .map(|it| it.full_name())
+                .map(|export| export.full_name())
                 .collect();
             assert_eq!(names.join(" "), expected);
         }

@@ -11,22 +11,29 @@ use std::collections::{HashMap, HashSet};
 
 /// Returns each change without its callers, together with the old definition.
 pub(super) fn changes(files: &[ChangedFile]) -> Vec<(&Declared, InterfaceChange)> {
-    let (old, new) = (files.iter().flat_map(|it| &it.old), files.iter().flat_map(|it| &it.new));
-    let identity = |it: &Declared| (module(it).to_owned(), it.full_name(), it.comparable());
+    let (old, new) =
+        (files.iter().flat_map(|file| &file.old), files.iter().flat_map(|file| &file.new));
+    let identity = |definition: &Declared| {
+        (module(definition).to_owned(), definition.full_name(), definition.comparable())
+    };
     let (before, after): (HashSet<_>, HashSet<_>) =
         (old.clone().map(identity).collect(), new.clone().map(identity).collect());
     let mut added: HashMap<_, Vec<_>> = HashMap::new();
-    for it in new.filter(|it| !before.contains(&identity(it))) {
-        added.entry(it.full_name()).or_default().push(it);
+    for definition in new.filter(|definition| !before.contains(&identity(definition))) {
+        added.entry(definition.full_name()).or_default().push(definition);
     }
-    let exports = files.iter().flat_map(|it| &it.new_exports);
-    let exported: HashSet<_> =
-        exports.filter(|it| !it.signature.starts_with("pub mod ")).map(import_path).collect();
+    let exports = files.iter().flat_map(|file| &file.new_exports);
+    let exported: HashSet<_> = exports
+        .filter(|export| !export.signature.starts_with("pub mod "))
+        .map(import_path)
+        .collect();
     let (mut found, mut gone) = (Vec::new(), HashSet::new());
-    for old in old.filter(|it| !it.is_private() && !after.contains(&identity(it))) {
+    for old in
+        old.filter(|definition| !definition.is_private() && !after.contains(&identity(definition)))
+    {
         let namesakes = added.get(&old.full_name()).into_iter().flatten().copied();
         let new = namesakes
-            .min_by_key(|it| (module(it) != module(old), it.comparable() != old.comparable()));
+            .min_by_key(|new| (module(new) != module(old), new.comparable() != old.comparable()));
         let change = match new {
             None => "removed",
             Some(new) if new.comparable() == old.comparable() => "moved",
@@ -35,10 +42,9 @@ pub(super) fn changes(files: &[ChangedFile]) -> Vec<(&Declared, InterfaceChange)
         // The members of a class that was removed or moved are covered by the class.
         gone.insert((&old.path, &old.name, change));
         if change != "changed"
-            && old
-                .container
-                .as_ref()
-                .is_some_and(|it| *it != old.name && gone.contains(&(&old.path, it, change)))
+            && old.container.as_ref().is_some_and(|container| {
+                *container != old.name && gone.contains(&(&old.path, container, change))
+            })
         {
             continue;
         }
@@ -49,12 +55,13 @@ pub(super) fn changes(files: &[ChangedFile]) -> Vec<(&Declared, InterfaceChange)
     }
     let exports = files
         .iter()
-        .filter(|it| !has_new_wildcard(it))
+        .filter(|file| !has_new_wildcard(file))
         .flat_map(removed_exports)
-        .filter(|it| it.name != WILDCARD);
+        .filter(|export| export.name != WILDCARD);
     found.extend(exports.map(|old| (old, describe("removed", old, None))));
-    found
-        .sort_by_key(|(old, it)| (old.is_internal(), it.change != "removed", it.change == "moved"));
+    found.sort_by_key(|(old, entry)| {
+        (old.is_internal(), entry.change != "removed", entry.change == "moved")
+    });
     found
 }
 
@@ -62,28 +69,35 @@ pub(super) fn changes(files: &[ChangedFile]) -> Vec<(&Declared, InterfaceChange)
 pub(super) fn has_unknown_exports(file: &ChangedFile) -> bool {
     let has_new = has_new_wildcard(file);
     !super::changed_file::is_test(file.path())
-        && removed_exports(file).any(|it| has_new || it.name == WILDCARD)
+        && removed_exports(file).any(|export| has_new || export.name == WILDCARD)
 }
 
 fn has_new_wildcard(file: &ChangedFile) -> bool {
     let old: HashSet<_> = file.old_exports.iter().map(Declared::comparable).collect();
-    file.new_exports.iter().any(|it| it.name == WILDCARD && !old.contains(&it.comparable()))
+    file.new_exports
+        .iter()
+        .any(|export| export.name == WILDCARD && !old.contains(&export.comparable()))
 }
 
 /// Identifies a name as its importers see it. A wildcard is identified by its statement.
-fn import_path(it: &Declared) -> (&str, String) {
-    (module(it), if it.name == WILDCARD { it.comparable() } else { it.full_name() })
+fn import_path(definition: &Declared) -> (&str, String) {
+    (
+        module(definition),
+        if definition.name == WILDCARD { definition.comparable() } else { definition.full_name() },
+    )
 }
 
 fn removed_exports(file: &ChangedFile) -> impl Iterator<Item = &Declared> {
     // A definition can replace a re-export. In JavaScript, it needs its own `export` to do so.
-    let defined = file.new.iter().filter(|it| {
-        it.container.is_none()
-            && (it.language == "Python"
-                || ["pub ", "export "].iter().any(|start| it.signature.starts_with(start)))
+    let defined = file.new.iter().filter(|definition| {
+        definition.container.is_none()
+            && (definition.language == "Python"
+                || ["pub ", "export "].iter().any(|start| definition.signature.starts_with(start)))
     });
     let names: HashSet<_> = file.new_exports.iter().chain(defined).map(import_path).collect();
-    file.old_exports.iter().filter(move |it| is_public(it) && !names.contains(&import_path(it)))
+    file.old_exports
+        .iter()
+        .filter(move |export| is_public(export) && !names.contains(&import_path(export)))
 }
 
 /// Checks whether a change adds anything to the report, once its callers are known.
@@ -93,12 +107,12 @@ pub(super) fn is_worth_listing(
     listed: &[InterfaceChange],
 ) -> bool {
     // A re-export is usually removed together with its definition.
-    let covers = |it: &InterfaceChange| {
-        (&it.name, &it.change) == (&change.name, &change.change)
+    let covers = |other: &InterfaceChange| {
+        (&other.name, &other.change) == (&change.name, &change.change)
             && change
                 .callers
                 .iter()
-                .all(|a| it.callers.iter().any(|b| (&a.repo, &a.path) == (&b.repo, &b.path)))
+                .all(|a| other.callers.iter().any(|b| (&a.repo, &a.path) == (&b.repo, &b.path)))
     };
     let is_repeated = old.kind == ax_syntax::Kind::Module && listed.iter().any(covers);
     !is_repeated && (!change.callers.is_empty() || !old.is_internal())
@@ -113,25 +127,27 @@ fn describe(change: &str, old: &Declared, new: Option<&Declared>) -> InterfaceCh
         line: (*shown.lines.start()).into(),
         old_path: old.path.clone(),
         old_signature: masked(&old.signature),
-        new_signature: new.map(|it| masked(&it.signature)).unwrap_or_default(),
+        new_signature: new.map(|new| masked(&new.signature)).unwrap_or_default(),
         ..Default::default()
     }
 }
 
 /// Returns the unit within which a definition can move without affecting its callers.
-fn module(it: &Declared) -> &str {
-    match it.language {
+fn module(definition: &Declared) -> &str {
+    match definition.language {
         "Go" | "Java" | "Kotlin" | "Scala" => {
-            it.path.rsplit_once('/').map_or("", |(folder, _)| folder)
+            definition.path.rsplit_once('/').map_or("", |(folder, _)| folder)
         }
         "C" | "C++" | "C#" | "Swift" => "",
-        "Python" | "Rust" | "JavaScript" | "TypeScript" | "TSX" if !it.path.ends_with(".pyi") => {
-            let stem = it.path.rsplit_once('.').map_or(&*it.path, |(stem, _)| stem);
+        "Python" | "Rust" | "JavaScript" | "TypeScript" | "TSX"
+            if !definition.path.ends_with(".pyi") =>
+        {
+            let stem = definition.path.rsplit_once('.').map_or(&*definition.path, |(stem, _)| stem);
             ["/__init__", "/mod", "/index"]
                 .iter()
                 .find_map(|end| stem.strip_suffix(end))
                 .unwrap_or(stem)
         }
-        _ => &it.path,
+        _ => &definition.path,
     }
 }

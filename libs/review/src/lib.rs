@@ -84,7 +84,7 @@ async fn report(
     };
     body.secrets = review.files.iter().flat_map(secrets::added).collect();
 
-    for file in review.files.iter().filter(|it| interface::has_unknown_exports(it)) {
+    for file in review.files.iter().filter(|file| interface::has_unknown_exports(file)) {
         review.gap(
             Code::NotParsed,
             format!("{} changes a wildcard export, whose names were not checked", file.path()),
@@ -133,8 +133,8 @@ impl Review<'_> {
             num_bytes += page
                 .files
                 .iter()
-                .flat_map(|it| &it.hunks)
-                .flat_map(|it| &it.lines)
+                .flat_map(|file| &file.hunks)
+                .flat_map(|hunk| &hunk.lines)
                 .map(String::len)
                 .sum::<usize>();
             self.files.extend(

@@ -49,8 +49,8 @@ impl Review<'_> {
                     SearchOptions { count_only: true, ..Default::default() },
                     &stop,
                 );
-                let found =
-                    matcher.and_then(|mut it| it.find(source, &header, [Ok(&part)].into_iter()));
+                let found = matcher
+                    .and_then(|mut matcher| matcher.find(source, &header, [Ok(&part)].into_iter()));
                 names.extend(
                     found
                         .map_err(|error| CodedError::new(error.code(), error.to_string()))?
@@ -69,7 +69,7 @@ fn header(diff: &DiffBody, branch: &str) -> CommitHeader {
     let message = diff
         .commits
         .iter()
-        .fold(diff.message.clone(), |text, it| format!("{text}\n{}", it.subject));
+        .fold(diff.message.clone(), |text, commit| format!("{text}\n{}", commit.subject));
     CommitHeader {
         committer: author.clone(),
         author,
@@ -92,7 +92,7 @@ fn change(file: &ChangedFile) -> FileChange {
         path: file.path().to_owned(),
         old_path: file.diff.old_path.clone(),
         language: ax_syntax::detect(file.path(), new.as_bytes())
-            .map_or("", |it| it.name)
+            .map_or("", |language| language.name)
             .to_owned(),
         ..ax_history::changed_lines(old.as_bytes(), new.as_bytes())
     }

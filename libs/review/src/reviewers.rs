@@ -29,12 +29,12 @@ impl Review<'_> {
             let mut paths: Vec<_> = self
                 .files
                 .iter()
-                .flat_map(|it| [it.diff.old_path.clone(), it.diff.new_path.clone()])
+                .flat_map(|file| [file.diff.old_path.clone(), file.diff.new_path.clone()])
                 .collect();
             paths.dedup();
             return Ok(ax_telemetry::blocking(move || {
                 let paths: Vec<_> =
-                    paths.iter().map(String::as_str).filter(|it| !it.is_empty()).collect();
+                    paths.iter().map(String::as_str).filter(|path| !path.is_empty()).collect();
                 let mut owners = ax_query::owners_of_paths(location, &rules, &paths);
                 owners.sort_by_key(|(_, owned)| Reverse(owned.len()));
                 owners
@@ -59,10 +59,10 @@ impl Review<'_> {
         let mut files: Vec<_> = self
             .files
             .iter()
-            .map(|it| &it.diff)
-            .filter(|it| !it.old_path.is_empty() && !it.hunks.is_empty())
+            .map(|file| &file.diff)
+            .filter(|diff| !diff.old_path.is_empty() && !diff.hunks.is_empty())
             .collect();
-        files.sort_by_key(|it| Reverse(it.num_added + it.num_removed));
+        files.sort_by_key(|diff| Reverse(diff.num_added + diff.num_removed));
         let mut by_email = BTreeMap::<_, Reviewer>::new();
         for file in files.into_iter().take(BLAMED_FILES) {
             // Some files, such as notebooks, have no blame. The others still give a suggestion.
@@ -84,10 +84,10 @@ impl Review<'_> {
         diff.commits
             .iter()
             .chain([&diff.commit])
-            .for_each(|it| drop(by_email.remove(&it.email.to_lowercase())));
+            .for_each(|commit| drop(by_email.remove(&commit.email.to_lowercase())));
         let mut authors: Vec<_> =
-            by_email.into_values().filter(|it| !it.name.contains("[bot]")).collect();
-        authors.sort_by_key(|it| Reverse(it.num_lines));
+            by_email.into_values().filter(|author| !author.name.contains("[bot]")).collect();
+        authors.sort_by_key(|author| Reverse(author.num_lines));
         authors.truncate(MAX_AUTHORS);
         Ok(authors)
     }

@@ -13,13 +13,13 @@ const MAX_TESTS: usize = 10;
 
 impl Review<'_> {
     pub(super) async fn changed_code(&self, head: &str) -> Result<Vec<ChangedCode>, CodedError> {
-        let code = self.files.iter().filter(|it| !ax_engine::is_test_path(it.path()));
+        let code = self.files.iter().filter(|file| !ax_engine::is_test_path(file.path()));
         let mut edited: Vec<_> = code.flat_map(edited_functions).collect();
         self.truncate(&mut edited, MAX_DEFINITIONS, "changed functions were matched with tests");
         if edited.is_empty() {
             return Ok(Vec::new());
         }
-        let names: BTreeSet<_> = edited.iter().map(|it| word(it)).collect();
+        let names: BTreeSet<_> = edited.iter().map(|function| word(function)).collect();
         let query = Query::of(whole_word(names.clone(), "")?)
             .and(Matcher::whole(self.repo()).map(Atom::Repo));
         let (files, has_more) =
@@ -31,8 +31,8 @@ impl Review<'_> {
             );
         }
         let tests = files.iter().filter(|file| ax_engine::is_test_path(&file.path));
-        let lines =
-            tests.flat_map(|file| file.lines.iter().map(|it| (&*file.path, it.number, &*it.text)));
+        let lines = tests
+            .flat_map(|file| file.lines.iter().map(|line| (&*file.path, line.number, &*line.text)));
         let inline = self.files.iter().flat_map(|file| {
             (file.inline_tests.0..)
                 .zip(file.inline_tests.1.lines())
@@ -40,8 +40,10 @@ impl Review<'_> {
         });
         let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
         for (path, number, text) in lines.chain(inline).filter(|(.., text)| !is_comment(text)) {
-            for name in
-                text.split(is_separator).filter(|it| names.contains(it)).collect::<BTreeSet<_>>()
+            for name in text
+                .split(is_separator)
+                .filter(|name| names.contains(name))
+                .collect::<BTreeSet<_>>()
             {
                 let found = by_name.entry(name).or_default();
                 found.extend(
@@ -49,42 +51,46 @@ impl Review<'_> {
                 );
             }
         }
-        let with_tests = |it: &Declared| ChangedCode {
-            name: it.full_name(),
-            path: it.path.clone(),
-            line: (*it.lines.start()).into(),
-            tests: by_name.get(word(it)).cloned().unwrap_or_default(),
+        let with_tests = |function: &Declared| ChangedCode {
+            name: function.full_name(),
+            path: function.path.clone(),
+            line: (*function.lines.start()).into(),
+            tests: by_name.get(word(function)).cloned().unwrap_or_default(),
         };
         Ok(edited.into_iter().map(with_tests).collect())
     }
 }
 
 fn edited_functions(file: &ChangedFile) -> Vec<&Declared> {
-    let lines = || file.lines().filter(|it| !it.text.trim().is_empty() && !is_comment(it.text));
-    let removed: BTreeSet<_> = lines().filter(|it| it.is_removed).map(|it| it.old).collect();
-    let added: BTreeSet<_> = lines().filter(|it| !it.is_removed).map(|it| it.new).collect();
-    let has_any =
-        |it: &Declared, lines: &BTreeSet<u32>| lines.range(it.lines.clone()).next().is_some();
+    let lines =
+        || file.lines().filter(|line| !line.text.trim().is_empty() && !is_comment(line.text));
+    let removed: BTreeSet<_> =
+        lines().filter(|line| line.is_removed).map(|line| line.old).collect();
+    let added: BTreeSet<_> = lines().filter(|line| !line.is_removed).map(|line| line.new).collect();
+    let has_any = |definition: &Declared, lines: &BTreeSet<u32>| {
+        lines.range(definition.lines.clone()).next().is_some()
+    };
     let shortened: BTreeSet<_> = file
         .old
         .iter()
-        .filter(|it| has_any(it, &removed))
-        .map(|it| (it.full_name(), &it.signature))
+        .filter(|definition| has_any(definition, &removed))
+        .map(|definition| (definition.full_name(), &definition.signature))
         .collect();
-    let is_edited = |it: &&Declared| {
-        has_any(it, &added) || shortened.contains(&(it.full_name(), &it.signature))
+    let is_edited = |definition: &&Declared| {
+        has_any(definition, &added)
+            || shortened.contains(&(definition.full_name(), &definition.signature))
     };
     file.new
         .iter()
         .filter(|definition| !super::changed_file::is_test(&definition.path))
-        .filter(|it| it.is_function() && !word(it).is_empty())
+        .filter(|definition| definition.is_function() && !word(definition).is_empty())
         .filter(is_edited)
         .collect()
 }
 
 /// Returns the last word of the name, as in `valid` for Ruby's `valid?`.
 fn word(function: &Declared) -> &str {
-    function.called_name().rsplit(is_separator).find(|it| !it.is_empty()).unwrap_or_default()
+    function.called_name().rsplit(is_separator).find(|part| !part.is_empty()).unwrap_or_default()
 }
 
 fn is_separator(c: char) -> bool {

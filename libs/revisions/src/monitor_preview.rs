@@ -47,7 +47,7 @@ impl<'r> MonitorQueries<'r> {
         {
             parsed = Some(query_parsing::interpret(typed, deadline).await?);
         }
-        if let Some(mode) = parsed.as_ref().and_then(|it| it.query.shape.mode) {
+        if let Some(mode) = parsed.as_ref().and_then(|parsed| parsed.query.shape.mode) {
             let fault = CodedError::new(
                 ax_model::Code::QueryBadValue,
                 format!("{mode} cannot match commits"),
@@ -61,7 +61,10 @@ impl<'r> MonitorQueries<'r> {
                 .map_err(|fault| CodedError { span: None, ..fault })?,
         };
         let expanded = Sets::new(self.root).expand_sets(&parsed.query, deadline).await?;
-        Ok((parsed.text.clone(), expanded.map_or_else(|| parsed.query.clone(), |it| it.query)))
+        Ok((
+            parsed.text.clone(),
+            expanded.map_or_else(|| parsed.query.clone(), |expanded| expanded.query),
+        ))
     }
 
     /// Like [`history_query`](Self::history_query), but rejects a fixed revision, which no push changes.

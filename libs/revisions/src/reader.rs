@@ -154,7 +154,7 @@ pub fn earlier_file(path: &str, response: HistoryResponse) -> Result<FoundFile, 
     }
     let language = ax_syntax::detect(path, &text[..text.len().min(4096)]);
     let (language, encoding) = match notebook_language.as_str() {
-        "" => (language.map_or("", |it| it.name), ""),
+        "" => (language.map_or("", |language| language.name), ""),
         kernel => (kernel, notebook::ENCODING),
     };
     let (language, encoding, num_bytes) = (language.into(), encoding.into(), text.len() as u64);

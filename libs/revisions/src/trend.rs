@@ -139,7 +139,8 @@ impl<'r> Trends<'r> {
                 Ok(Resolution::Unknown(reason)) => return Err(reason),
                 Err(fault) => Err(fault),
             };
-        let mut points: Vec<_> = known.into_iter().map(|it| Some(PointBody::from(it))).collect();
+        let mut points: Vec<_> =
+            known.into_iter().map(|point| Some(PointBody::from(point))).collect();
         points.resize(search.times_ms.len(), None);
         points.reverse();
         let (code, reason) = match outcome {

@@ -57,7 +57,7 @@ pub async fn rewrite(
     for files in files.chunk_by(|a, b| a.repo == b.repo) {
         repositories.push(job.repository(files, &query).await?);
     }
-    repositories.retain(|it| !it.files.is_empty());
+    repositories.retain(|repo| !repo.files.is_empty());
     require_complete(root, None)?;
     Ok(RewriteBody { repositories, notes, coverage: root.coverage() })
 }
@@ -119,7 +119,12 @@ async fn all_files(
     }
     Ok((
         found.files,
-        summary.advice.into_iter().filter(|it| it.query.is_empty()).map(|it| it.text).collect(),
+        summary
+            .advice
+            .into_iter()
+            .filter(|advice| advice.query.is_empty())
+            .map(|advice| advice.text)
+            .collect(),
     ))
 }
 
@@ -186,7 +191,7 @@ impl Job<'_> {
             let hunks = diff
                 .hunks
                 .iter()
-                .flat_map(|it| [patch::hunk_header(it)].into_iter().chain(it.lines.clone()));
+                .flat_map(|hunk| [patch::hunk_header(hunk)].into_iter().chain(hunk.lines.clone()));
             all.patch
                 .extend(patch::file_header(&diff).into_iter().chain(hunks).map(|line| line + "\n"));
             all.num_edits += num_edits;

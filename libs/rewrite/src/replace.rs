@@ -98,7 +98,8 @@ impl Replacer {
         )?;
         let hunks = ax_history::hunks(&restore(&old, form), &restore(&new, form));
         let count = |sign| {
-            hunks.iter().flat_map(|it| &it.lines).filter(|it| it.starts_with(sign)).count() as u64
+            hunks.iter().flat_map(|hunk| &hunk.lines).filter(|line| line.starts_with(sign)).count()
+                as u64
         };
         let (num_added, num_removed) = (count('+'), count('-'));
         let diff = FileDiff {
@@ -133,7 +134,7 @@ impl Replacer {
         let errors = |text| {
             pattern
                 .error_lines(language, text, &|| Instant::now() >= deadline)
-                .map_err(|it| it.to_string())
+                .map_err(|error| error.to_string())
         };
         let after = errors(new)?;
         let before = if after.is_empty() { Vec::new() } else { errors(old)? };
@@ -187,8 +188,8 @@ fn unknown_group(regex: &Regex, replacement: &str) -> Option<String> {
             Some(rest) => rest.split_once('}')?.0,
             None => rest.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').next()?,
         };
-        let is_known = name.parse().is_ok_and(|it: usize| it < regex.captures_len())
-            || regex.capture_names().any(|it| it == Some(name));
+        let is_known = name.parse().is_ok_and(|index: usize| index < regex.captures_len())
+            || regex.capture_names().any(|group| group == Some(name));
         (!is_known && !name.is_empty()).then(|| format!("${name}"))
     })
 }

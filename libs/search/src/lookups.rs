@@ -1,4 +1,4 @@
-//! Code navigation across all shards: finds the identifier at a position, its definitions and its
+//! Symbol lookups across all shards: finds the identifier at a position, its definitions and its
 //! references.
 
 use crate::{

@@ -120,7 +120,8 @@ async fn verify_frames(file: &Arc<PartialFile>, rate_limit: &mut RateLimit) -> R
         let (frames, file) = (start..file.num_frames().min(start + step), file.clone());
         let read =
             blocking(move || frames.map(|frame| file.verify(frame)).sum::<io::Result<u64>>());
-        let num_read = read.await.map_err(|it| it.to_string())?.map_err(|it| it.to_string())?;
+        let num_read =
+            read.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
         metrics::counter!("ax_query_scrub_bytes_total").increment(num_read);
         rate_limit.wait_after(num_read).await;
     }
@@ -186,7 +187,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_round_is_filled_evenly_within_its_bounds() {
+    fn scrub_rate_spreads_reads_over_the_round_within_its_limits() {
         let rules = ScrubRules::default();
         assert_eq!(rules.bytes_per_second(0), LEAST_BYTES_PER_SECOND);
         assert_eq!(rules.bytes_per_second(36_000 << 20), 10 << 20);

@@ -63,7 +63,9 @@ async fn create_key(call: CallerContext, fields: Params) -> Result<Response, Cod
     let wanted = NewKey {
         name: fields.text("name").to_owned(),
         scope: Some(Scope::stored(fields.text("scope"))),
-        repositories: repositories.map(|it| it.trim_end_matches(',').to_owned()).collect(),
+        repositories: repositories
+            .map(|pattern| pattern.trim_end_matches(',').to_owned())
+            .collect(),
         expires: Some(fields.text("expires").to_owned()),
         service: false,
     };
@@ -143,7 +145,7 @@ async fn show(call: &CallerContext, notice: Markup) -> Result<Response, CodedErr
             CodedError::new(Code::NotFound, "this page is only available to signed-in users");
         return Err(fault.hint("see docs/guides/sign-in.md to enable sign-in"));
     }
-    let Json(me) = me(call.clone()).await.map_err(|it| it.0)?;
+    let Json(me) = me(call.clone()).await.map_err(|error| error.0)?;
     let body = html! {
         div class="account" {
             (notice)
@@ -169,7 +171,7 @@ fn who(call: &CallerContext, me: &CallerBody) -> Markup {
     };
     let listed =
         |names: &[String]| if names.is_empty() { "none".to_owned() } else { names.join(", ") };
-    let groups = me.person.as_ref().map_or(&[][..], |it| &it.groups);
+    let groups = me.person.as_ref().map_or(&[][..], |person| &person.groups);
     html! {
         section class="box" {
             h1 { (Name(&me.name)) }
@@ -257,7 +259,7 @@ fn new_key_fields(call: &CallerContext) -> Markup {
 
 fn logins(call: &CallerContext) -> Markup {
     let mut sessions = call.gate.active_sessions(call.caller.person_id());
-    sessions.retain(|it| !it.of_browser);
+    sessions.retain(|session| !session.of_browser);
     if sessions.is_empty() {
         return Markup::default();
     }
@@ -278,7 +280,7 @@ fn logins(call: &CallerContext) -> Markup {
 }
 
 fn scopes(call: &CallerContext) -> Markup {
-    let allowed = Scope::ALL.into_iter().filter(|it| *it <= call.caller.rights.scope);
+    let allowed = Scope::ALL.into_iter().filter(|scope| *scope <= call.caller.rights.scope);
     html! {
         label { "Scope " select name="scope" { @for scope in allowed { option { (scope) } } } }
     }

@@ -33,7 +33,8 @@ pub(super) async fn submit(
         if call.gate.is_required() {
             call.caller.require(ax_access::Scope::Search)?;
         }
-        let streams = request.headers().get("accept").is_some_and(|it| it == "text/event-stream");
+        let streams =
+            request.headers().get("accept").is_some_and(|value| value == "text/event-stream");
         let asked = parse(&Params::lenient(Some(&String::from_utf8_lossy(
             &read_request_body(request).await?,
         )))?)?;
@@ -107,9 +108,9 @@ fn answer(events: &[AskEvent]) -> Markup {
         }
         div id="answer" class="box" aria-live="polite" {
             @for event in events {
-                @if let AskEvent::Citation(it) = event {
-                    @if it.link.is_empty() { (it.text) } @else { a href=(it.link) { (it.text) } }
-                    @if !it.problem.is_empty() { " " span class="tag name" { (it.problem) } }
+                @if let AskEvent::Citation(cited) = event {
+                    @if cited.link.is_empty() { (cited.text) } @else { a href=(cited.link) { (cited.text) } }
+                    @if !cited.problem.is_empty() { " " span class="tag name" { (cited.problem) } }
                 } @else { (event.answer_text()) }
             }
         }

@@ -40,13 +40,13 @@ async fn prefix_response(
 /// Adds `base_path` to the URLs in `response`.
 pub(super) async fn prefix(base_path: &str, response: Response) -> Response {
     let (mut head, body) = response.into_parts();
-    let location = head.headers.get(header::LOCATION).and_then(|it| it.to_str().ok());
+    let location = head.headers.get(header::LOCATION).and_then(|value| value.to_str().ok());
     let location = location.filter(|url| is_from_root(url)).map(|url| format!("{base_path}{url}"));
     if let Some(value) = location.and_then(|url| HeaderValue::try_from(url).ok()) {
         head.headers.insert(header::LOCATION, value);
     }
     let media_type = head.headers.get(header::CONTENT_TYPE);
-    if !media_type.is_some_and(|it| it.as_bytes().starts_with(b"text/html")) {
+    if !media_type.is_some_and(|value| value.as_bytes().starts_with(b"text/html")) {
         return Response::from_parts(head, body);
     }
     // Pages are not streamed, so the whole body is already in memory.
@@ -73,7 +73,7 @@ fn prefix_html(base_path: &str, html: &str) -> String {
             prefixed.push_str(part);
             let name = part.trim_end_matches('"');
             is_value = !is_value;
-            is_url = is_value && URL_ATTRIBUTES.iter().any(|it| name.ends_with(*it));
+            is_url = is_value && URL_ATTRIBUTES.iter().any(|attribute| name.ends_with(*attribute));
         }
     }
     prefixed

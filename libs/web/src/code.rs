@@ -60,7 +60,9 @@ impl Colours {
             timeout: self.until.saturating_duration_since(Instant::now()),
         };
         let language = ax_syntax::find_language(language);
-        language.map(|it| ax_syntax::highlight(it, text.as_bytes(), &budget)).unwrap_or_default()
+        language
+            .map(|language| ax_syntax::highlight(language, text.as_bytes(), &budget))
+            .unwrap_or_default()
     }
 
     /// Tokenises a snippet without its file, and returns the tokens and the offset of its first

@@ -71,7 +71,7 @@ fn encode(answer: SearchResponse, format: Format, max_bytes: usize) -> (String, 
     let summary = answer.summary.unwrap_or_default();
     let mut is_complete = !summary.more && !summary.partial;
     let mut text = format
-        .header(!summary.groups.is_empty(), answer.files.iter().any(|it| it.history.is_some()));
+        .header(!summary.groups.is_empty(), answer.files.iter().any(|file| file.history.is_some()));
     for group in summary.groups {
         text.push_str(&format.encode(&Row::Group(&GroupBody::from(group))));
     }

@@ -62,12 +62,12 @@ impl Facets {
         let (repos, languages, labels) =
             futures::try_join!(count(Select::Repo), count(Select::Language), labels)?;
         let [repos, languages, labels] =
-            [repos, languages, labels].map(|it| it.summary.unwrap_or_default());
+            [repos, languages, labels].map(|response| response.summary.unwrap_or_default());
         let counts = |of: &Summary| {
             of.groups
                 .iter()
-                .filter(|it| !it.name.is_empty())
-                .map(|it| (it.name.clone(), it.num_files))
+                .filter(|group| !group.name.is_empty())
+                .map(|group| (group.name.clone(), group.num_files))
                 .collect()
         };
         let is_all = !repos.partial && !languages.partial;
@@ -102,7 +102,7 @@ impl Facets {
         ];
         html! {
             nav id="facets" aria-label="Filters" {
-                @for (title, values, select) in facets.into_iter().filter(|it| !it.1.is_empty()) {
+                @for (title, values, select) in facets.into_iter().filter(|facet| !facet.1.is_empty()) {
                     h2 { (title) }
                     ul {
                         (self.items(values, select, query, &parsed.query))
@@ -138,7 +138,8 @@ impl Facets {
 
 /// Renders each filter of the query as a link to the same page without that filter.
 pub(super) fn chips(parsed: &ParsedText, page: &str) -> Markup {
-    let (query, mut words) = (&*parsed.query, parsed.text.split(' ').filter(|it| it.contains(':')));
+    let (query, mut words) =
+        (&*parsed.query, parsed.text.split(' ').filter(|word| word.contains(':')));
     let members = query.expr.clone().into_conjuncts();
     let filters = members.iter().filter_map(|member| Some((member, label(member)?)));
     let chips = filters.take(SHOWN).map(|(filter, label)| {
@@ -160,10 +161,10 @@ pub(super) fn chip(link: &str, label: &str) -> Markup {
 /// Formats a filter for display. Returns `None` for a search term.
 fn label(expr: &Expr) -> Option<String> {
     let named = |filter: &str, value: &Matcher| {
-        let whole = value.source().strip_prefix('^').and_then(|it| it.strip_suffix('$'));
+        let whole = value.source().strip_prefix('^').and_then(|rest| rest.strip_suffix('$'));
         format!(
             "{filter}:{}",
-            whole.map_or_else(|| value.source().to_owned(), |it| it.replace("\\.", "."))
+            whole.map_or_else(|| value.source().to_owned(), |name| name.replace("\\.", "."))
         )
     };
     Some(match expr {
@@ -256,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_and_narrows() {
+    fn facets_show_counts_and_narrow_the_query() {
         let file = |repo: &str| FileMatch { repo: repo.into(), ..Default::default() };
         let files = [file("b"), file("a b"), file("b")];
         assert_eq!(

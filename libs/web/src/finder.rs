@@ -23,8 +23,9 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
         (visit.query(), visit.params.text("repo"), visit.params.text("branch"));
     // A query from another tab may contain filters, and a pasted location may have a line number.
     let (filters, words): (Vec<&str>, Vec<&str>) =
-        query.split_whitespace().partition(|it| is_filter(it));
-    let letters = words.iter().filter_map(|it| it.split(':').next()).collect::<Vec<_>>().join(" ");
+        query.split_whitespace().partition(|word| is_filter(word));
+    let letters =
+        words.iter().filter_map(|word| word.split(':').next()).collect::<Vec<_>>().join(" ");
     let found = if letters.trim().is_empty() {
         html! {
             p class="sum" {

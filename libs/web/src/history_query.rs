@@ -7,8 +7,10 @@ use ax_query::{Atom, Expr, HistoryScope, Query};
 pub(crate) fn split_query(typed: &str) -> (Option<&'static str>, String, String) {
     let parsed =
         ax_query::mentions_history(typed).then(|| ax_query::interpret(typed, &Default::default()));
-    let parsed =
-        parsed.and_then(Result::ok).map(|it| it.query).filter(|it| it.shape.history.is_some());
+    let parsed = parsed
+        .and_then(Result::ok)
+        .map(|parsed| parsed.query)
+        .filter(|query| query.shape.history.is_some());
     let Some(mut query) = parsed else { return (None, typed.to_owned(), typed.to_owned()) };
     let kind = if query.shape.history.take() == Some(HistoryScope::Message) {
         "type:commit"
@@ -19,10 +21,10 @@ pub(crate) fn split_query(typed: &str) -> (Option<&'static str>, String, String)
         Expr::all(members.to_vec()).map(|expr| Query { expr, ..query.clone() }.to_string())
     };
     let mut members = query.expr.clone().into_conjuncts();
-    members.retain(|it| !matches!(it, Expr::Atom(Atom::Fact(any)) if any.wanted.is_none()));
+    members.retain(|member| !matches!(member, Expr::Atom(Atom::Fact(any)) if any.wanted.is_none()));
     let rest = text(&members).unwrap_or_default();
-    members.retain(|it| {
-        !Query::of(it.clone()).atoms().iter().any(|(atom, _)| matches!(atom, Atom::Commit(_)))
+    members.retain(|member| {
+        !Query::of(member.clone()).atoms().iter().any(|(atom, _)| matches!(atom, Atom::Commit(_)))
     });
     (Some(kind), rest, text(&members).unwrap_or_default())
 }

@@ -65,8 +65,8 @@ async fn opensearch(State(state): State<HttpState>, request: Parts) -> Response 
 
 /// HTTP/2 puts the scheme and host in the URI, and HTTP/1.1 puts the host in a header.
 fn origin(request: &Parts) -> String {
-    let value = |name: &str| request.headers.get(name).and_then(|it| it.to_str().ok());
-    let host = request.uri.authority().map(|it| it.as_str()).or(value("host"));
+    let value = |name: &str| request.headers.get(name).and_then(|value| value.to_str().ok());
+    let host = request.uri.authority().map(|authority| authority.as_str()).or(value("host"));
     let is_secure = value("x-forwarded-proto").or(request.uri.scheme_str()) == Some("https");
     format!("{}://{}", if is_secure { "https" } else { "http" }, host.unwrap_or("localhost"))
 }

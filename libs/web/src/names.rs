@@ -159,12 +159,20 @@ fn definition(versions: &[&Definition], shows_certainty: bool) -> Markup {
         return Markup::default();
     };
     let Symbol { repo, path, branches, blob, name, kind, line, container, .. } = symbol;
-    let link = |it: &Symbol| {
-        format!("{}#L{}", file_link(&it.repo, &it.path, &it.branches, &it.blob, name), it.line)
+    let link = |symbol: &Symbol| {
+        format!(
+            "{}#L{}",
+            file_link(&symbol.repo, &symbol.path, &symbol.branches, &symbol.blob, name),
+            symbol.line
+        )
     };
     let (number, column) = (line.to_string(), symbol.column.to_string());
     let position = [("blob", &**blob), ("line", &number), ("col", &column), ("symbol", name)];
-    let uses = file_address("/name", [repo, path, branches.first().map_or("", |it| it)], &position);
+    let uses = file_address(
+        "/name",
+        [repo, path, branches.first().map_or("", |branch| branch)],
+        &position,
+    );
     html! {
         li {
             div {

@@ -34,7 +34,7 @@ pub(super) async fn name(visit: Visit) -> Result<Response, CodedError> {
             if matches!(fault.code, Code::UnknownFile | Code::UnknownRepository)
                 && !params.text("blob").is_empty() =>
         {
-            let file = ["repo", "path", "branch", "blob"].map(|it| (it, params.text(it)));
+            let file = ["repo", "path", "branch", "blob"].map(|name| (name, params.text(name)));
             let link = format!("{}#L{}", address("/file", &file), params.number("line", 1)?);
             return Ok(Redirect::to(&link).into_response());
         }
@@ -79,9 +79,9 @@ async fn find(visit: &Visit) -> Result<Named, CodedError> {
         // Prefer the identifier at the position, because the language decides whether `$` is part
         // of a name. Fall back to `symbol`, because that version of the file may no longer be
         // indexed.
-        _ => cursor
-            .ok()
-            .filter(|it| symbol.contains(&it.place.name) || it.place.name.contains(symbol)),
+        _ => cursor.ok().filter(|cursor| {
+            symbol.contains(&cursor.place.name) || cursor.place.name.contains(symbol)
+        }),
     };
     let repo = params.text("in_repo").to_owned();
     let mut filter = ReferenceFilter { repo, max_per_file: LINES_PER_FILE, ..Default::default() };
@@ -112,8 +112,8 @@ fn description(hover: &Hover, language: &str) -> Markup {
         return hover.external.as_deref().map(external).unwrap_or_default();
     }
     let symbol = hover.definition.as_ref().map(|definition| &definition.symbol);
-    let tokens =
-        Colours::for_results().tokenise_file(symbol.map_or(language, |it| &it.language), signature);
+    let tokens = Colours::for_results()
+        .tokenise_file(symbol.map_or(language, |symbol| &symbol.language), signature);
     let lines: Vec<&str> = signature.split('\n').collect();
     html! {
         div class="signature" {
@@ -126,7 +126,7 @@ fn description(hover: &Hover, language: &str) -> Markup {
         }
         p class="note" {
             (certainty_tag(hover.certainty)) " "
-            @if let Some(it) = symbol { (Name(&it.repo)) " · " (Name(&it.path)) ":" (it.line) }
+            @if let Some(symbol) = symbol { (Name(&symbol.repo)) " · " (Name(&symbol.path)) ":" (symbol.line) }
             @if let Some(library) = &hover.external { (Name(library)) ", which is not indexed" }
             @if hover.summary.partial { " · results are incomplete" }
         }
@@ -159,8 +159,9 @@ fn filters(named: &Named, params: &Params) -> Markup {
         let address = changed_address("/name", params, &[(name, value)]);
         html! { a href=(address) aria-current=[current] { (Name(label)) } }
     };
-    let defining = named.definitions.found.iter().take(1).map(|it| it.symbol.repo.as_str());
-    let using = named.references.files.iter().map(|it| it.file.repo.as_str());
+    let defining =
+        named.definitions.found.iter().take(1).map(|definition| definition.symbol.repo.as_str());
+    let using = named.references.files.iter().map(|found| found.file.repo.as_str());
     let mut repos = Vec::new();
     for repo in
         [params.text("repo"), params.text("in_repo")].into_iter().chain(defining).chain(using)
@@ -191,7 +192,7 @@ fn filters(named: &Named, params: &Params) -> Markup {
 fn file_references(name: &str, found: &ReferenceFile) -> Markup {
     let file = &found.file;
     let link = file_link(&file.repo, &file.path, &file.branches, &file.blob, name);
-    let first = file.occurrences.first().map_or(1, |it| it.line);
+    let first = file.occurrences.first().map_or(1, |occurrence| occurrence.line);
     let best = found.certainties.iter().copied().max().unwrap_or_default();
     html! {
         article class="file" {

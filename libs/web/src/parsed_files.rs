@@ -30,7 +30,7 @@ impl ParsedFiles {
         let (mut reads, mut time_left) = (Vec::new(), PARSING_TIME);
         for found in files {
             let language = ax_syntax::find_language(&found.language);
-            let time = language.map(|it| it.parsing_time(found.num_bytes as usize));
+            let time = language.map(|language| language.parsing_time(found.num_bytes as usize));
             let time = time.unwrap_or_default();
             let is_needed = !time.is_zero() && !found.lines.is_empty();
             if is_needed && time <= time_left && reads.len() < PAGE {

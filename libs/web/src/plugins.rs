@@ -73,7 +73,7 @@ fn plugin(plugin: &PluginBody) -> Markup {
 fn setup(PluginBody { manifest, installation, processes, .. }: &PluginBody) -> Markup {
     let words = |all| {
         Some(Capability::list(all).replace(',', ", "))
-            .filter(|it| !it.is_empty())
+            .filter(|list| !list.is_empty())
             .unwrap_or("none".to_owned())
     };
     html! {

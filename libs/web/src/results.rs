@@ -120,8 +120,11 @@ impl Results {
         };
         let link = at_first_match(found, &self.typed, &runs);
         let colours = &colours.within(self.sources.get(found));
-        let marks: Vec<_> =
-            found.path_ranges.iter().map(|it| (it.start as usize, it.end as usize)).collect();
+        let marks: Vec<_> = found
+            .path_ranges
+            .iter()
+            .map(|range| (range.start as usize, range.end as usize))
+            .collect();
         html! {
             article class="file" id={ "r" (place) } {
                 h2 {

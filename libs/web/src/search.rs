@@ -54,7 +54,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     }
     let options = request.options.get_or_insert_default();
     let context = if params.text("context").is_empty() { 1 } else { options.context_lines };
-    let context = shape.context.map_or(context, |it| it.value).min(MAX_CONTEXT);
+    let context = shape.context.map_or(context, |option| option.value).min(MAX_CONTEXT);
     (options.context_lines, options.max_lines_per_file) = (context, excerpt::CANDIDATE_LINES);
     let (files, summary) = Searcher::new(&state.root).first_files_to_group(request, limit).await?;
     if let Some(place) = parsed.place.as_ref().filter(|_| params.text("typing").is_empty())
@@ -151,7 +151,7 @@ pub(super) async fn matches_in(
 /// recent changes is not an error.
 fn unsearched(summary: &Summary) -> Option<CodedError> {
     summary.missing.iter().find_map(|Missing { shard, code, reason, .. }| {
-        let has_answered = summary.shards.iter().any(|it| it.shard == *shard);
+        let has_answered = summary.shards.iter().any(|answer| answer.shard == *shard);
         let code = match code == Code::QueryDeadline.as_str() {
             true => Code::QueryDeadline,
             false if has_answered => return None,

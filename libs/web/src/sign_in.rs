@@ -33,11 +33,11 @@ pub fn routes() -> Router<HttpState> {
 /// page.
 pub(super) fn refused(state: &HttpState, request: &Parts, fault: &CodedError) -> Response {
     let is_visit = request.method.is_safe()
-        && request.headers.get("sec-fetch-mode").is_none_or(|it| it == "navigate");
+        && request.headers.get("sec-fetch-mode").is_none_or(|mode| mode == "navigate");
     if fault.code != Code::TokenNeeded || !state.gate.has_provider() || !is_visit {
         return problem::page(Head::default(), fault);
     }
-    let next = request.uri.path_and_query().map_or("/", |it| it.as_str());
+    let next = request.uri.path_and_query().map_or("/", |path| path.as_str());
     Redirect::to(&state.gate.address(&address("/auth/login", &[("next", next)]))).into_response()
 }
 

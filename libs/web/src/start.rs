@@ -134,7 +134,8 @@ fn repository(repo: &KnownRepository) -> Markup {
 /// Renders the state of a repository. A running import takes precedence over the last result. A
 /// finished import may have partly failed, for example because a partial clone lacks files.
 fn render_state(repo: &KnownRepository) -> Markup {
-    let is_news = |it: &&ProgressBody| it.phase != "done" || !it.failure.is_empty();
+    let is_news =
+        |progress: &&ProgressBody| progress.phase != "done" || !progress.failure.is_empty();
     match repo.progress.as_ref().filter(is_news) {
         Some(progress) if !progress.failure.is_empty() => failed(&progress.failure),
         Some(ProgressBody { files_total, files_done, phase, .. }) => html! {
@@ -195,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn the_extent_is_never_too_small() {
+    fn repository_count_is_never_understated() {
         let listed: Vec<KnownRepository> = vec![KnownRepository::default(); 2];
         let shown = |is_all, registered| extent(&listed, is_all, registered).into_string();
         assert_eq!(shown(true, 2), "<p>0 files in 2 repositories</p>");

@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn without_advice_there_is_no_box() {
+    fn box_is_omitted_without_suggestions() {
         assert_eq!(list(&[], "/").into_string(), "");
     }
 }

@@ -177,8 +177,8 @@ fn list(levels: &[Level], repo: &str, branch: &str, here: &str) -> Markup {
     let [(folder, listed), below @ ..] = levels else { return Markup::default() };
     let link = |page, path, after| file_address(page, [repo, path, branch], &[("after", after)]);
     let open = below.first().map_or(here, |(folder, _)| folder);
-    let paths = listed.found.iter().map(|it| it.path.as_str()).chain([open]);
-    let mut paths: Vec<&str> = paths.filter(|it| !it.is_empty()).collect();
+    let paths = listed.found.iter().map(|file| file.path.as_str()).chain([open]);
+    let mut paths: Vec<&str> = paths.filter(|path| !path.is_empty()).collect();
     paths.sort_by_key(|path| (!path.ends_with('/'), *path));
     paths.dedup();
     html! {

@@ -46,18 +46,19 @@ impl Version {
             repo.unwrap_or_else(|| Repository { name: name.to_string(), ..Default::default() });
         let is_pinned = !commit.is_empty() || !blob.is_empty();
         let is_gone = |branch: &str| {
-            !repo.branches.is_empty() && repo.branches.iter().all(|it| it.name != branch)
+            !repo.branches.is_empty() && repo.branches.iter().all(|head| head.name != branch)
         };
         let of_commit =
-            repo.branches.iter().find(|it| it.commit == commit).map(|it| it.name.as_str());
+            repo.branches.iter().find(|head| head.commit == commit).map(|head| head.name.as_str());
         let branch = Some(params.text("branch"))
-            .filter(|it| !(it.is_empty() || is_pinned && is_gone(it)))
+            .filter(|name| !(name.is_empty() || is_pinned && is_gone(name)))
             .or(of_commit);
         let present = state.root.file(&name, path, branch.unwrap_or_default(), &id.0).await;
         let file = present.clone().unwrap_or_default();
         let branch =
             branch.or(file.branches.first().map(String::as_str)).unwrap_or_default().to_owned();
-        let head = repo.branches.iter().find(|it| it.name == branch).map(|it| it.commit.clone());
+        let head =
+            repo.branches.iter().find(|head| head.name == branch).map(|head| head.commit.clone());
         let now = Self {
             commit: head.unwrap_or_default(),
             repo,

@@ -125,14 +125,16 @@ pub fn with_pending(
 /// Returns the commits of the complete state's branches. A plain directory has none.
 pub fn heads(checkpoint: &IngestCheckpoint) -> Vec<HistoryHead> {
     let branches = checkpoint.branches.iter().filter(|branch| !branch.commit.is_empty());
-    branches.map(|it| HistoryHead { name: it.name.clone(), commit: it.commit.clone() }).collect()
+    branches
+        .map(|branch| HistoryHead { name: branch.name.clone(), commit: branch.commit.clone() })
+        .collect()
 }
 
 /// Returns the branches up to which monitors have run, or `None` before the first import ends.
 pub fn monitored(checkpoint: &IngestCheckpoint) -> Option<MonitoredBranches> {
     match checkpoint.at_ms {
         _ if checkpoint.removed_at_ms > 0 => None,
-        0 => checkpoint.monitored.clone().filter(|it| it.at_ms > 0),
+        0 => checkpoint.monitored.clone().filter(|monitored| monitored.at_ms > 0),
         at_ms => Some(MonitoredBranches {
             heads: heads(checkpoint),
             at_ms,
@@ -232,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn survives_the_store() {
+    fn checkpoint_round_trips() {
         let name = RepoName::new("r").unwrap();
         let totals = Totals { num_files: 1, num_bytes: 2, num_skipped: 3 };
         let token = VersionToken::new(Generation(1));
@@ -254,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_complete_before_the_first_end() {
+    fn no_state_is_complete_before_the_first_emission_ends() {
         let name = RepoName::new("r").unwrap();
         let begun = with_pending(&name, "log", None, &written(2));
         assert_eq!(
@@ -265,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn too_many_unfinished_emissions_leave_what_they_may_have_reached() {
+    fn overflow_of_pending_states_preserves_their_spreads_and_additions() {
         let name = RepoName::new("r").unwrap();
         let begin = |checkpoint, n: u8| {
             let state = RepositoryState { spread: (n % 2).into(), ..somewhere(n) };
@@ -281,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn another_stream_holds_nothing() {
+    fn checkpoint_of_another_stream_is_ignored() {
         let name = RepoName::new("r").unwrap();
         let begun = with_pending(&name, "old", None, &written(2));
         assert_eq!(read(Some(&begun), "new"), Known::default());
@@ -290,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_understood_says_nothing() {
+    fn malformed_checkpoint_is_ignored() {
         let name = RepoName::new("r").unwrap();
         let mut broken = with_pending(&name, "log", None, &written(2));
         broken.pending[0].branches[0].tree = "not hex".into();

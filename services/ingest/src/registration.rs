@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn what_can_be_followed_is_taken() {
+    fn valid_registration_is_accepted() {
         for source in [
             "https://example.org/a.git",
             "https://user:pass@example.org:8443/a",
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn what_can_never_be_followed_is_refused_by_field() {
+    fn invalid_registration_is_rejected_with_the_field_name() {
         for (name, source, branch, field) in [
             ("a", "ext::sh -c id", "*", "source"),
             ("a", "ftp://x/y", "*", "source"),

@@ -65,7 +65,7 @@ impl OpenGenerations {
             .load()
             .all
             .iter()
-            .find(|it| Some(it.root.sharding().generation) == wanted)
+            .find(|serving| Some(serving.root.sharding().generation) == wanted)
             .cloned();
         found.ok_or_else(|| {
             CodedError::new(
@@ -79,8 +79,8 @@ impl OpenGenerations {
     /// Returns the generations for which all shards placed on this node have been loaded.
     pub fn loaded(&self) -> Vec<u32> {
         let open = self.0.load();
-        let warm = open.all.iter().filter(|it| it.readiness.is_loaded());
-        warm.map(|it| it.root.sharding().generation.0).collect()
+        let warm = open.all.iter().filter(|serving| serving.readiness.is_loaded());
+        warm.map(|serving| serving.root.sharding().generation.0).collect()
     }
 
     /// Deletes cached segments that the latest manifests no longer reference.
@@ -128,9 +128,10 @@ impl OpenGenerations {
     }
 
     async fn answer(self, mut request: Request) -> Response {
-        let named = request.headers().get(GENERATION_HEADER).map(|it| self.named(it.as_bytes()));
+        let named =
+            request.headers().get(GENERATION_HEADER).map(|value| self.named(value.as_bytes()));
         let served = self.served();
-        if named.iter().flatten().any(|it| !Arc::ptr_eq(it, &served)) {
+        if named.iter().flatten().any(|serving| !Arc::ptr_eq(serving, &served)) {
             request.extensions_mut().insert(NotServed);
         }
         match named.unwrap_or(Ok(served)) {
@@ -158,7 +159,7 @@ impl Keeper {
         let all = self.shared.generations.now();
         let wanted = all.searchable();
         for (closed, tasks) in
-            self.open.extract_if(.., |(it, _)| !wanted.contains(&it.root.sharding()))
+            self.open.extract_if(.., |(serving, _)| !wanted.contains(&serving.root.sharding()))
         {
             drop(tasks);
             closed
@@ -168,7 +169,8 @@ impl Keeper {
                 .for_each(|shard| closed.shards.close_if_idle(shard, Duration::ZERO));
         }
         let mut open = |sharding| {
-            let found = self.open.iter().position(|(it, _)| it.root.sharding() == sharding);
+            let found =
+                self.open.iter().position(|(serving, _)| serving.root.sharding() == sharding);
             let at = found.unwrap_or_else(|| {
                 let (serving, tasks) = self.shared.serve(sharding);
                 self.open.push((Arc::new(serving), tasks));
@@ -188,7 +190,7 @@ pub(crate) async fn watch(config: &QueryConfig, deps: &Deps) -> GenerationWatch 
         None => Vec::new(),
     };
     let saved =
-        Generations::from_bytes(&saved).filter(|it| it.served().partitions == config.shards);
+        Generations::from_bytes(&saved).filter(|saved| saved.served().partitions == config.shards);
     let assumed = saved.unwrap_or_else(|| Generations::first(config.shards));
     let mut watch = GenerationWatch::follow(deps.cluster.as_ref(), deps.store.clone(), assumed);
     let _ = tokio::time::timeout(HEAR_WITHIN, watch.confirmed()).await;

@@ -18,7 +18,7 @@ impl SearchService {
     /// root restricted to their permissions.
     async fn root(&self, request: &Request<SearchRequest>) -> Result<Root, Status> {
         let (headers, peer) =
-            (request.metadata().as_ref(), request.remote_addr().map(|it| it.ip()));
+            (request.metadata().as_ref(), request.remote_addr().map(|address| address.ip()));
         let caller = self.1.authenticate(headers, peer).await;
         if let Err(fault) = &caller
             && fault.code == Code::TokenNeeded

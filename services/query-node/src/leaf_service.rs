@@ -25,11 +25,11 @@ impl LeafService {
     /// Checks the peer token and returns the leaf of the requested generation. Roots from older
     /// releases send no generation, and support only the first.
     fn leaf<T>(&self, request: &Request<T>) -> Result<Leaf, Status> {
-        let token = request.metadata().get(PEER_TOKEN).map_or(&[][..], |it| it.as_bytes());
+        let token = request.metadata().get(PEER_TOKEN).map_or(&[][..], |value| value.as_bytes());
         self.1.check_peer(token).map_err(|fault| to_status(&fault))?;
         let number =
-            request.metadata().get(GENERATION_HEADER).map_or(&b"1"[..], |it| it.as_bytes());
-        self.0.named(number).map(|it| it.leaf.clone()).map_err(|fault| to_status(&fault))
+            request.metadata().get(GENERATION_HEADER).map_or(&b"1"[..], |value| value.as_bytes());
+        self.0.named(number).map(|serving| serving.leaf.clone()).map_err(|fault| to_status(&fault))
     }
 
     /// Fills in the set of readable repositories if it is missing, as it is from releases that

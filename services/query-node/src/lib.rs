@@ -8,7 +8,8 @@
 //! membership and the open generations. The main type is [`QueryNode`]. The other parts are
 //! separate crates:
 //!
-//! - `ax-search`: search, shards and caches
+//! - `ax-search`: distributed search
+//! - `ax-shard-cache`: open shards, and the segment and result caches
 //! - `ax-auth`: authentication, rate limits and the audit log
 //! - `ax-http-api`: the HTTP API
 //! - `ax-mcp`: the MCP tools

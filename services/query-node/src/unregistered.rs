@@ -24,7 +24,7 @@ pub(crate) async fn watch(root: Root, view: Arc<ClusterView>) {
             continue;
         }
         // A generation that is started after a restore reads the same stream.
-        let is_restored = generations.entries().iter().any(|it| it.restored_as_of_ms > 0);
+        let is_restored = generations.entries().iter().any(|entry| entry.restored_as_of_ms > 0);
         let is_following = generations.frozen_as_of_ms(generation).is_none();
         let found =
             if is_restored && is_following { find(&root, &view).await } else { Ok(Vec::new()) };

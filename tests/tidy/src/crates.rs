@@ -5,7 +5,7 @@ use toml::{Table, Value};
 
 use crate::File;
 
-/// What a crate's `Cargo.toml` says.
+/// A crate's parsed `Cargo.toml`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Manifest {
     /// Path of the manifest.
@@ -16,7 +16,7 @@ pub struct Manifest {
     pub dependencies: Vec<String>,
     /// Crates that only its tests need.
     pub dev_dependencies: Vec<String>,
-    /// Whether it takes over the workspace's lints.
+    /// Whether the crate inherits the workspace's lints.
     pub has_lints: bool,
 }
 

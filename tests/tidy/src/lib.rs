@@ -1,7 +1,7 @@
-//! House rules that the compiler does not check: how long a file may be, what test code may not do, which
-//! crate may know which, that contracts are commented and errors catalogued. [`Tree`] is the repository
-//! as text; each rule is a pure function from texts to complaints, and `tests/tidy.rs` applies them to
-//! this repository. A complaint names the place and what to do about it.
+//! Repository lints for file length, test code, crate dependencies, and the documentation of
+//! contracts and errors. [`Tree`] is the repository as text; each rule is a pure function from
+//! texts to complaints, and `tests/tidy.rs` applies them to this repository. A complaint names the
+//! location and the fix.
 
 #![forbid(unsafe_code)]
 
@@ -36,5 +36,5 @@ pub use rust::Rust;
 pub use targets::disabled_targets_have_no_tests;
 pub use tree::{File, Tree};
 
-/// What is wrong, where, and what to do.
+/// Lint messages, each with a location, a problem and a fix.
 pub type Complaints = Vec<String>;

@@ -50,12 +50,12 @@ fn no_path_of_a_machine_is_committed() {
 }
 
 #[test]
-fn modules_are_where_their_parts_are() {
+fn module_roots_are_in_their_folders() {
     check(|tree| modules_are_in_their_folders(&tree.files));
 }
 
 #[test]
-fn a_build_is_alike_wherever_it_runs() {
+fn builds_do_not_depend_on_the_machine() {
     check(|tree| builds_are_alike_everywhere(&tree.files));
 }
 
@@ -90,7 +90,7 @@ fn no_dependency_is_unused() {
 }
 
 #[test]
-fn contracts_explain_themselves() {
+fn contracts_are_documented() {
     check(|tree| contracts_are_commented(&tree.files));
 }
 

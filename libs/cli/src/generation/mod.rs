@@ -150,12 +150,13 @@ pub async fn run(args: GenerationArgs) -> Result<ExitCode, ApiError> {
             switch_when_ready(api, generation, force).await?
         }
         Action::Back { force } => {
-            let generation = all.0.previous.filter(|it| *it < all.0.served).ok_or_else(|| {
-                ApiError::Aborted(format!(
-                    "generation {} is being served, and there is no switch to undo",
-                    all.0.served
-                ))
-            })?;
+            let generation =
+                all.0.previous.filter(|previous| *previous < all.0.served).ok_or_else(|| {
+                    ApiError::Aborted(format!(
+                        "generation {} is being served, and there is no switch to undo",
+                        all.0.served
+                    ))
+                })?;
             jobs::submit_and_wait(
                 api,
                 Task::SwitchGeneration(SwitchGeneration { generation, force }),

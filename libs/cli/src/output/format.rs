@@ -127,7 +127,8 @@ impl Formatter {
         let mut notebook =
             self.checkout_with(file).and_then(|checkout| LocalNotebook::open(&checkout.root, file));
         let checkout = self.checkout_with(file).filter(|_| lines.iter().any(|line| line.cut));
-        let local = checkout.and_then(|it| std::fs::read_to_string(it.root.join(&file.path)).ok());
+        let local = checkout
+            .and_then(|checkout| std::fs::read_to_string(checkout.root.join(&file.path)).ok());
         let local_lines: Vec<_> = local.iter().flat_map(|text| text.lines()).collect();
         let continued = self.multi_line.continued_lines(&lines);
         for line in lines {

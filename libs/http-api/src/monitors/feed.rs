@@ -29,8 +29,8 @@ pub(crate) async fn show(
 ) -> Result<impl IntoResponse, HttpError> {
     // Comparing hashes reveals nothing about the token through timing.
     let token = ContentHash::of(Params::lenient(raw.as_deref())?.text("token").as_bytes());
-    let has_token = |it: &&Monitor| {
-        !it.feed_token.is_empty() && ContentHash::of(it.feed_token.as_bytes()) == token
+    let has_token = |monitor: &&Monitor| {
+        !monitor.feed_token.is_empty() && ContentHash::of(monitor.feed_token.as_bytes()) == token
     };
     let all = owned::rows::<Monitor>(state.cluster.as_deref()).await?;
     let monitor = all

@@ -76,7 +76,10 @@ pub(super) async fn add(
         // A key that knew the secrets must not gain the permissions of the user who takes over.
         let old = old.filter(|old| {
             !old.secret.is_empty()
-                && old.owner.as_ref().is_some_and(|it| it.credential == owner.credential)
+                && old
+                    .owner
+                    .as_ref()
+                    .is_some_and(|previous| previous.credential == owner.credential)
         });
         let fresh = || (new_secret(), format!("{:032x}", rand::random::<u128>()));
         let (secret, feed_token) = old.map_or_else(fresh, |old| (old.secret, old.feed_token));
@@ -175,7 +178,9 @@ async fn shown(call: &CallerContext, monitor: &Monitor) -> MonitorBody {
     let own = call.caller.owns(monitor.owner.as_ref());
     let addresses = |kind| {
         let targets = monitor.targets.iter().filter(|target| target.kind() == kind);
-        targets.map(|it| if own { it.address.clone() } else { redacted_address(it) }).collect()
+        targets
+            .map(|target| if own { target.address.clone() } else { redacted_address(target) })
+            .collect()
     };
     let Monitor { id, name, query, paused, declared, secret, feed_token, owner, .. } =
         monitor.clone();

@@ -130,7 +130,7 @@ fn check_room<R: Owned>(
     let is_limited = call.caller.require(Scope::Admin).is_err();
     let limit = if owners().count() >= MAX_RECORDS {
         format!("{MAX_RECORDS} in total")
-    } else if is_limited && owners().filter(|it| it.id == owner.id).count() >= MAX_PER_OWNER {
+    } else if is_limited && owners().filter(|other| other.id == owner.id).count() >= MAX_PER_OWNER {
         format!("{MAX_PER_OWNER} for each user")
     } else {
         return Ok(());

@@ -15,7 +15,8 @@ use serde_json::json;
 /// Returns the caller's searches and then the shared ones, without waiting for them to load.
 pub fn saved_searches(call: &CallerContext) -> Vec<SavedSearchBody> {
     let all = call.cluster.as_ref().map(|view| view.saved_searches.rows()).unwrap_or_default();
-    let visible = all.values().filter(|it| it.shared || call.caller.owns(it.owner.as_ref()));
+    let visible =
+        all.values().filter(|search| search.shared || call.caller.owns(search.owner.as_ref()));
     let mut searches: Vec<_> = visible.map(|search| shown(call, search.clone())).collect();
     searches.sort_by(|a, b| (!a.own, &a.name).cmp(&(!b.own, &b.name)));
     searches

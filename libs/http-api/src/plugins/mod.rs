@@ -61,7 +61,7 @@ pub(super) async fn change(
     };
     Ok((
         Audited::with(
-            json!({"change": change, "version": body.installation.as_ref().map(|it| &it.version)}),
+            json!({"change": change, "version": body.installation.as_ref().map(|installed| &installed.version)}),
         ),
         Json(body),
     ))
@@ -92,7 +92,7 @@ pub(super) async fn trial(
 ) -> Result<Json<TrialBody>, HttpError> {
     call.caller.require(ax_access::Scope::Admin)?; // a filter's calls contain unredacted text
     let state = call.root.plugins()?.now();
-    let calls = state.and_then(|it| it.slots.get(path_param(&path, "plugin"))?.last_calls());
+    let calls = state.and_then(|state| state.slots.get(path_param(&path, "plugin"))?.last_calls());
     Ok(Json(TrialBody { calls: calls.ok_or_else(no_trial)? }))
 }
 

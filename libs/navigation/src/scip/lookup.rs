@@ -158,7 +158,8 @@ impl<'a> Lookup<'a> {
         };
         let document = document?;
         let at_cursor = document.annotate(file).symbols_at(cursor.line, cursor.place.column);
-        let ids = at_cursor.iter().flat_map(|it| [&it.id].into_iter().chain(&it.defined_by));
+        let ids =
+            at_cursor.iter().flat_map(|symbol| [&symbol.id].into_iter().chain(&symbol.defined_by));
         let symbols: Vec<_> = ids.map(|id| SymbolId::new(id)).collect();
         let is_limited = AtomicBool::new(false);
         let found =
@@ -179,10 +180,11 @@ impl<'a> Lookup<'a> {
         let has = |keys: &[u64], which: usize| {
             packages.iter().any(|package| keys.binary_search(&package[which]).is_ok())
         };
-        let is_exact = |it: &Arc<Upload>| role == Role::Defines && has(&it.defined_packages, 1);
-        let has_package = |it: &&Arc<Upload>| match role {
-            Role::Defines => has(&it.defined_packages, 0),
-            Role::Uses | Role::Extends => has(&it.packages, 0),
+        let is_exact =
+            |upload: &Arc<Upload>| role == Role::Defines && has(&upload.defined_packages, 1);
+        let has_package = |upload: &&Arc<Upload>| match role {
+            Role::Defines => has(&upload.defined_packages, 0),
+            Role::Uses | Role::Extends => has(&upload.packages, 0),
         };
         let mut found = Vec::new();
         for (repo, all) in self.index.catalogue.load().iter() {

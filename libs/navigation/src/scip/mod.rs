@@ -137,7 +137,8 @@ impl Weighter<(String, u32), Arc<Part>> for PartWeighter {
     /// Estimates the size in memory: the texts, and the fixed size of each message.
     fn weight(&self, _: &(String, u32), part: &Arc<Part>) -> u64 {
         let documents = part.documents.iter();
-        let fixed = documents.map(|it| size_of_val(&*it.symbols) + size_of_val(&*it.occurrences));
+        let fixed = documents
+            .map(|document| size_of_val(&*document.symbols) + size_of_val(&*document.occurrences));
         (2 * part.encoded_len() + fixed.sum::<usize>() + size_of_val(&*part.files)) as u64 + 256
     }
 }

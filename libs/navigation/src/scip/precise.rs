@@ -46,7 +46,7 @@ impl PreciseIndex for ScipIndex {
         let mut packages = lookup.symbols.iter().filter_map(SymbolId::package_name);
         let library = packages.find(|name| STANDARD_LIBRARIES.contains(&name.as_str()));
         let external = library.filter(|_| found.is_empty() && home.is_none());
-        let symbols = found.into_iter().map(|it| it.symbol).collect();
+        let symbols = found.into_iter().map(|definition| definition.symbol).collect();
         Ok(Some(PreciseDefinitions { symbols, external }))
     }
 
@@ -62,13 +62,13 @@ impl PreciseIndex for ScipIndex {
         let mut repositories = users(&lookup, home).await;
         let shared =
             |_: &SourceFile, document: &StoredDocument, is_wanted: &dyn Fn(&str) -> bool| {
-                let found = extending(document, |it| &it.shares_references, is_wanted);
-                found.into_iter().map(|it| SymbolId::new(&it.id)).collect::<Vec<_>>()
+                let found = extending(document, |symbol| &symbol.shares_references, is_wanted);
+                found.into_iter().map(|symbol| SymbolId::new(&symbol.id)).collect::<Vec<_>>()
             };
         let mut related =
             lookup.search(repositories.clone(), &symbols, Role::Extends, shared).await;
-        related.extend(definitions.into_iter().flat_map(|it| it.shares_references));
-        related.retain(|it| it.key().is_some()); // a local symbol would match in the wrong file
+        related.extend(definitions.into_iter().flat_map(|definition| definition.shares_references));
+        related.retain(|id| id.key().is_some()); // a local symbol would match in the wrong file
         related.sort();
         related.dedup();
         lookup.truncate(&mut related, MAX_RELATED);
@@ -102,19 +102,19 @@ impl PreciseIndex for ScipIndex {
         let (_, home) = find_definitions(&lookup, root, cursor).await;
         let read =
             |file: &SourceFile, document: &StoredDocument, is_wanted: &dyn Fn(&str) -> bool| {
-                let subtypes = extending(document, |it| &it.implements, is_wanted);
-                let is_subtype = |id: &str| subtypes.iter().any(|it| it.id == id);
+                let subtypes = extending(document, |symbol| &symbol.implements, is_wanted);
+                let is_subtype = |id: &str| subtypes.iter().any(|subtype| subtype.id == id);
                 definitions_in(&lookup, file, document, &is_subtype, root, cursor)
             };
         let repositories = users(&lookup, home).await;
         let found = lookup.search(repositories, &lookup.symbols, Role::Extends, read).await;
-        Ok(Some(found.into_iter().map(|it| it.symbol).collect()))
+        Ok(Some(found.into_iter().map(|definition| definition.symbol).collect()))
     }
 
     async fn hover(&self, root: &Root, cursor: &Cursor) -> Result<Option<Description>, CodedError> {
         let Some(lookup) = Lookup::start(self, root, cursor).await else { return Ok(None) };
         let (found, _) = find_definitions(&lookup, root, cursor).await;
-        Ok(found.into_iter().next().map(|it| it.description))
+        Ok(found.into_iter().next().map(|definition| definition.description))
     }
 }
 
@@ -159,7 +159,8 @@ async fn users(lookup: &Lookup<'_>, home: Option<String>) -> Vec<Uploads> {
     let definers = &lookup.other_repositories(symbols, Role::Defines);
     let unless_definer = |uploads: Uploads| async move {
         let repo = &uploads[0].repo;
-        let may_define = Some(repo) != home && definers.iter().any(|it| it[0].repo == *repo);
+        let may_define =
+            Some(repo) != home && definers.iter().any(|definer| definer[0].repo == *repo);
         (!may_define || !lookup.is_defined_in(&uploads, symbols).await).then_some(uploads)
     };
     let others = stream::iter(lookup.other_repositories(symbols, Role::Uses)).map(unless_definer);
@@ -202,7 +203,7 @@ fn definitions_in(
             documentation: stored.documentation.clone(),
         });
         let shares_references =
-            stored.shares_references.iter().map(|it| SymbolId::new(it)).collect();
+            stored.shares_references.iter().map(|id| SymbolId::new(id)).collect();
         Found { symbol, description: description.unwrap_or_default(), shares_references }
     };
     let mut spans = document.annotate(file).spans(|symbol| is_wanted(&symbol.id));

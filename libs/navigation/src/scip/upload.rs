@@ -77,7 +77,7 @@ impl ScipIndex {
         let after_ms = earlier.first().map_or(0, |newest| newest.at_ms + 1);
         let upload = Upload { at_ms: now_ms().max(after_ms), ..upload };
         self.store.publish(&upload).await?;
-        earlier.retain(|it| it.commit == upload.commit && series(it) == series(&upload));
+        earlier.retain(|other| other.commit == upload.commit && series(other) == series(&upload));
         // The upload has succeeded. The next refresh and the coordinator repeat these steps.
         _ = self.remove(&earlier).await;
         _ = self.refresh().await;

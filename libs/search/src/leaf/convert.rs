@@ -12,7 +12,7 @@ use ax_shard_cache::result_cache::ShardReply;
 /// Builds the reply for a search outcome. The caller adds the shard version metadata.
 pub(super) fn reply(mut outcome: SearchOutcome, shard: ShardId, is_packed: bool) -> ShardReply {
     let files =
-        prefetching(std::mem::take(&mut outcome.files).into_iter(), |it| prefetch(&it.blob.0));
+        prefetching(std::mem::take(&mut outcome.files).into_iter(), |file| prefetch(&file.blob.0));
     let mut files: Vec<_> = files.map(|hit| file_match(hit, shard.0)).collect();
     if !is_packed {
         files.iter_mut().for_each(unpack);

@@ -45,7 +45,8 @@ pub(super) fn repositories(
                 && query.expr.may_match_repository(info.name.as_str());
         }
         query.expr.may_match_repository(info.name.as_str())
-            && (!request.with_indexed_branch || info.branches.iter().any(|it| matches(&it.name)))
+            && (!request.with_indexed_branch
+                || info.branches.iter().any(|branch| matches(&branch.name)))
     };
     let record = |info: &RepositoryInfo| {
         if request.names_only {
@@ -80,8 +81,9 @@ fn named_or_all<'a>(
 }
 
 fn best_repositories(snapshot: &Snapshot, part: &str, limit: usize) -> ListResponse {
-    let found =
-        snapshot.repositories_from("").filter(|it| it.name.as_str().to_lowercase().contains(part));
+    let found = snapshot
+        .repositories_from("")
+        .filter(|repo| repo.name.as_str().to_lowercase().contains(part));
     let mut found: Vec<&RepositoryInfo> = found.collect();
     if found.len() > limit {
         found.select_nth_unstable_by_key(limit, |info| suggestion_order(info));
@@ -163,10 +165,10 @@ mod tests {
 
     fn list(snapshot: &Snapshot, request: ListRequest) -> String {
         let query = Some(query_text(&request))
-            .filter(|it| !it.is_empty())
-            .map(|it| ax_query::parse(it, &Default::default()).unwrap());
+            .filter(|text| !text.is_empty())
+            .map(|text| ax_query::parse(text, &Default::default()).unwrap());
         let page = repositories(snapshot, &request, query.as_ref(), 2);
-        let names = page.repositories.iter().map(|it| it.name.as_str());
+        let names = page.repositories.iter().map(|repo| repo.name.as_str());
         names.chain(page.more.then_some("more")).collect::<Vec<_>>().join(" ")
     }
 

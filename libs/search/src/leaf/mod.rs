@@ -158,8 +158,8 @@ impl Leaf {
             let work = move |snapshot: &Snapshot, stop: &Stop| {
                 let _permit = permit;
                 if let Some((commits, masks, readable)) = history {
-                    let (outcome, _) = masks.within(&commits, &readable, |it| {
-                        it.search_history_within(&query, &options, scope.as_ref(), stop)
+                    let (outcome, _) = masks.within(&commits, &readable, |snapshot| {
+                        snapshot.search_history_within(&query, &options, scope.as_ref(), stop)
                     })?;
                     return Ok(convert::history_reply(outcome, shard));
                 }
@@ -237,8 +237,10 @@ impl Leaf {
         let cancel = CancelOnDrop(Arc::default());
         let stop = Stop { deadline, cancel: Some(cancel.0.clone()), on_long };
         let (view, masks, readable) = (view.clone(), self.masks.clone(), readable.clone());
-        Ok(blocking_briefly(move || masks.within(view.snapshot(), &readable, |it| work(it, &stop)))
-            .await?)
+        Ok(blocking_briefly(move || {
+            masks.within(view.snapshot(), &readable, |snapshot| work(snapshot, &stop))
+        })
+        .await?)
     }
 
     /// Lists the repositories, files or skipped files of one shard.

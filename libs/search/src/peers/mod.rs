@@ -220,14 +220,14 @@ mod tests {
     }
 
     #[test]
-    fn alone_it_serves_everything() {
+    fn single_node_serves_every_shard() {
         let peers = peers_of("a");
         assert_eq!(peers.candidates(ShardId(3)), vec![peers.me().clone()]);
         assert_eq!(peers.placed_here().len(), 8);
     }
 
     #[test]
-    fn the_one_who_refused_comes_last_but_before_a_stranger() {
+    fn unreachable_replica_is_tried_after_other_replicas_and_before_the_fallback() {
         let peers = peers_of("c");
         peers.set_members(vec![peer("a"), peer("b")]);
         let before = peers.candidates(ShardId(0));
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_itself_without_an_address() {
+    fn local_node_has_no_grpc_address() {
         let peers = peers_of("a");
         peers.set_members(vec![peer("a"), peer("b")]);
         for shard in 0..8 {
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn who_drains_is_left_out_while_another_stays() {
+    fn draining_node_is_excluded_while_another_remains() {
         let peers = peers_of("c");
         let leaving = Peer { draining: true, ..peer("a") };
         peers.set_members(vec![leaving.clone(), peer("b")]);

@@ -117,7 +117,7 @@ fn shown(number: usize, line: &[u8]) -> Line {
 mod tests {
     use super::*;
 
-    /// The numbers and texts of the lines, with what is marked between `<` and `>`.
+    /// Returns the number and text of each line, with highlights between `<` and `>`.
     fn around(number: usize, context: usize) -> Vec<String> {
         let shown = |line: Line| match line.ranges.first() {
             None => format!("{} {}", line.number, line.text),
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn the_line_of_a_place_is_marked() {
+    fn line_of_a_file_location_is_highlighted() {
         assert_eq!(around(2, 0), ["2   <two>"]);
         assert_eq!(around(3, 1), ["2   two", "3 <three>"]);
         assert!(around(4, 2).is_empty(), "there is no such line");

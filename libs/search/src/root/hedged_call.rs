@@ -203,7 +203,8 @@ mod tests {
     /// Longer than a test waits for an answer.
     const NEVER: u64 = 3_600_000;
 
-    /// Each node answers or fails after so many milliseconds. Returns the answer and the called nodes.
+    /// Each node responds or fails after its delay in milliseconds. Returns the response and the
+    /// called nodes.
     async fn run(
         nodes: &'static [(&'static str, u64, bool)],
     ) -> (Result<String, CodedError>, Vec<String>) {
@@ -233,7 +234,7 @@ mod tests {
                 log.lock().unwrap().push(peer.id.clone());
                 let (_, after, ok) = *nodes.iter().find(|node| node.0 == peer.id).unwrap();
                 Box::pin(async move {
-                    // tidy: sleep: how long the invented node takes to answer
+                    // tidy: sleep: how long the fake node takes to respond
                     tokio::time::sleep(Duration::from_millis(after)).await;
                     if ok { Ok(peer.id) } else { Err(unreachable()) }
                 })
@@ -245,7 +246,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_quick_answer_asks_nobody_else() {
+    async fn fast_response_is_not_hedged() {
         let hedge = Duration::from_millis(NEVER);
         let (answer, asked) = run_with(hedge, &[("a", 10, true), ("b", 10, true)]).await;
         assert_eq!((answer.unwrap().as_str(), asked.len()), ("a", 1));
@@ -269,7 +270,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_slow_one_is_hedged() {
+    async fn slow_call_is_hedged() {
         let (answer, _) = run(&[("a", NEVER, true), ("b", 10, true)]).await;
         assert_eq!(answer.unwrap(), "b");
     }
@@ -298,14 +299,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn when_all_fail_the_last_reason_is_given() {
+    async fn last_error_is_returned_if_all_replicas_fail() {
         let (answer, asked) = run(&[("a", 0, false), ("b", 0, false)]).await;
         assert_eq!(answer.unwrap_err().code, Code::ShardUnavailable);
         assert_eq!(asked, ["a", "b"]);
     }
 
     #[tokio::test]
-    async fn a_fault_of_the_request_is_not_retried() {
+    async fn invalid_request_is_not_retried() {
         let answer: Result<String, _> = first_answer(
             &peers(),
             (candidates(["a", "b"]), never()),

@@ -103,7 +103,7 @@ impl Root {
         let (name, suffix) = start.split_at(start.find(['~', '^']).unwrap_or(start.len()));
         let named = |name: &str| branches.iter().find(|branch| branch.name == name);
         let is_full_id =
-            name.len() == first.commit.len() && name.bytes().all(|it| it.is_ascii_hexdigit());
+            name.len() == first.commit.len() && name.bytes().all(|byte| byte.is_ascii_hexdigit());
         let branch = match name {
             "" | "HEAD" => named(&repo.default_branch).or(Some(first)),
             _ if is_full_id => None, // a branch must not be able to impersonate a commit

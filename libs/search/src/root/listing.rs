@@ -132,8 +132,10 @@ impl Root {
         let mut names: Vec<String> = indexed.into_iter().map(|repo| repo.name).collect();
         if let Some(cluster) = self.inner.cluster.as_ref().filter(|_| missing.is_empty()) {
             let rows = cluster.registrations.rows();
-            let registered = rows.values().filter(|it| !it.removed && self.may_read(&it.name));
-            names.extend(registered.map(|it| it.name.clone()));
+            let registered = rows
+                .values()
+                .filter(|registration| !registration.removed && self.may_read(&registration.name));
+            names.extend(registered.map(|registration| registration.name.clone()));
             names.sort();
             names.dedup();
         }
@@ -218,7 +220,7 @@ impl Root {
             searched.clone().any(|repo| {
                 repo.branches
                     .iter()
-                    .any(|it| matches_branch(filter, &it.name, &repo.default_branch))
+                    .any(|branch| matches_branch(filter, &branch.name, &repo.default_branch))
             })
         })
     }
@@ -297,7 +299,8 @@ impl Root {
     ) -> Result<Option<FoundFile>, (ShardId, CodedError)> {
         let mut asked: FuturesUnordered<_> = (0..self.sharding().shards)
             .map(|shard| {
-                let min_position = wait_for.positions.get(&ShardId(shard)).map_or(0, |it| it.0);
+                let min_position =
+                    wait_for.positions.get(&ShardId(shard)).map_or(0, |position| position.0);
                 let request = FileRequest { shard, min_position, ..request.clone() };
                 async move { (ShardId(shard), self.file_of_shard(request, deadline).await) }
             })

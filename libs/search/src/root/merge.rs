@@ -85,8 +85,8 @@ fn cut_lines(files: &mut Vec<FileMatch>, max_lines: usize) -> bool {
             files.truncate(i + usize::from(had_room));
             return true;
         }
-        let packed = file.packed_lines.iter().flat_map(unpack_lines).map(|it| it.ranges.len());
-        let num_ranges = packed.chain(file.lines.iter().map(|it| it.ranges.len()));
+        let packed = file.packed_lines.iter().flat_map(unpack_lines).map(|line| line.ranges.len());
+        let num_ranges = packed.chain(file.lines.iter().map(|line| line.ranges.len()));
         if let Some(rest) = left.checked_sub(num_ranges.filter(|num| *num > 0).count()) {
             left = rest;
             continue;
@@ -207,7 +207,7 @@ impl SummaryBuilder {
 
     fn note(&mut self, mut answer: ShardAnswer) {
         let analysed = std::mem::take(&mut answer.analysed);
-        if self.analysers.is_some_and(|stamp| analysed.iter().any(|it| *it != stamp)) {
+        if self.analysers.is_some_and(|stamp| analysed.iter().any(|other| *other != stamp)) {
             let reason = "the installed analysers have not processed all of the shard's files yet";
             self.summary.missing.push(shard_gap(answer.shard, Code::AnalysisLag, reason));
         }
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_add_up_and_holes_are_named() {
+    fn counts_are_summed_and_missing_shards_are_reported() {
         let mut builder = SummaryBuilder::new(Generation(1), "r");
         builder.add(ShardId(2), Ok(reply(2, 7)));
         builder.add(ShardId(0), Ok(reply(0, 42)));
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn files_without_definitions_are_a_hole_where_names_are_asked() {
+    fn unparsed_files_are_a_gap_in_symbol_searches() {
         for asks_names in [false, true] {
             let mut builder =
                 SummaryBuilder::new(Generation(1), "r").with_symbol_lookup(asks_names);
@@ -310,14 +310,14 @@ mod tests {
     }
 
     #[test]
-    fn nothing_but_holes_is_an_error() {
+    fn merge_fails_if_every_shard_is_missing() {
         let mut builder = SummaryBuilder::new(Generation(1), "r");
         builder.add(ShardId(0), Err(CodedError::new(Code::Overloaded, "full")));
         assert_eq!(builder.finish(50).unwrap_err().code, Code::Overloaded);
     }
 
     #[test]
-    fn bytes_bound_an_answer() {
+    fn response_is_truncated_at_the_byte_limit() {
         let one = prost::Message::encoded_len(&file(1.0, "a"));
         let (files, cut) = best_files(
             vec![vec![file(1.0, "a"), file(2.0, "b")]],
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn packed_lines_are_cut_as_others_are() {
+    fn packed_lines_are_truncated_like_unpacked_lines() {
         let layout = [&[1, 1, 2, 0, 1][..], &[2, 1, 0], &[3, 1, 2, 0, 1]].concat();
         let packed_lines = Some(PackedLines { text: "a-b".into(), layout });
         for (max_lines, expected) in [(1, "a"), (2, "a-b"), (3, "a-ba"), (4, "a-ba-b")] {
@@ -337,13 +337,14 @@ mod tests {
                 vec![FileMatch { packed_lines: packed_lines.clone(), ..file(1.0, "") }; 2];
             assert_eq!(cut_lines(&mut files, max_lines), max_lines < 4);
             files.iter_mut().for_each(unpack);
-            let texts: String = files.iter().flat_map(|it| &it.lines).map(|it| &*it.text).collect();
+            let texts: String =
+                files.iter().flat_map(|file| &file.lines).map(|line| &*line.text).collect();
             assert_eq!((&*texts, files.len()), (expected, max_lines.div_ceil(2)));
         }
     }
 
     #[test]
-    fn groups_of_shards_add_up_and_the_largest_stay() {
+    fn groups_are_summed_across_shards_and_the_largest_are_returned() {
         let mut builder = SummaryBuilder::new(Generation(1), "r");
         let group = |name: &str, num_files| Group { name: name.into(), num_files, num_lines: 1 };
         for (shard, groups) in
@@ -363,7 +364,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn merging_the_best_of_each_gives_the_best_of_all(
+        fn merging_top_files_of_each_shard_gives_the_global_top_files(
             files in proptest::collection::vec((0u8..5, "[a-c]{1,2}", 0u8..4), 0..40),
             limit in 0usize..12,
             max_lines in 0usize..20,
@@ -372,7 +373,7 @@ mod tests {
             ]),
         ) {
             let of = |(score, path, facts): &(u8, String, u8)| {
-                // facts that the order ignores would make ties differ
+                // Metadata that the sort order ignores would make tied files differ.
                 let facts = if matches!(sort, Sort::Recency | Sort::Size) { *facts } else { 0 };
                 let (committed_at_ms, num_bytes) = (facts.into(), facts.into());
                 let lines = vec![Line { ranges: vec![Span::default()], ..Line::default() }; path.len()];

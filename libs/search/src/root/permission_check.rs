@@ -70,14 +70,14 @@ impl Checked {
         };
         // A leaf echoes the digest of the set that it applied. An older release ignores the set and
         // searches everything, so reject any response without the digest.
-        let answer = answer.as_mut().filter(|it| it.readable == digest[..]);
+        let answer = answer.as_mut().filter(|answer| answer.readable == digest[..]);
         let answer = answer.ok_or_else(older)?;
         check_names(&self.readable, &sender, repos)?;
         answer.readable.clear();
         // The detailed reason includes stream positions, so replace it with generic text.
         if let Some(stale) = &mut answer.stale {
             let code = Code::parse(&stale.code);
-            stale.reason = code.map_or("", |it| it.meaning()).to_owned();
+            stale.reason = code.map_or("", |code| code.meaning()).to_owned();
         }
         Ok(())
     }
@@ -86,9 +86,9 @@ impl Checked {
 /// Checks the repository groups of a merged summary. Leaves send thousands of groups, so only the
 /// few that survive the merge are checked.
 pub(super) fn check_groups(readable: &Readable, summary: &Summary) -> Result<(), CodedError> {
-    let nodes: Vec<_> = summary.shards.iter().map(|it| it.node.as_str()).collect();
+    let nodes: Vec<_> = summary.shards.iter().map(|shard| shard.node.as_str()).collect();
     let sender = format!("one of the nodes {}", nodes.join(", "));
-    check_names(readable, &sender, summary.groups.iter().map(|it| &it.name))
+    check_names(readable, &sender, summary.groups.iter().map(|group| &group.name))
 }
 
 fn check_names<'a>(
@@ -96,7 +96,7 @@ fn check_names<'a>(
     sender: &str,
     mut repos: impl Iterator<Item = &'a String>,
 ) -> Result<(), CodedError> {
-    let Some(repo) = repos.find(|it| !readable.has(it)) else { return Ok(()) };
+    let Some(repo) = repos.find(|repo| !readable.has(repo)) else { return Ok(()) };
     let epoch = readable.epoch();
     let what =
         format!("{sender} returned {repo}, which is not in the readable set of epoch {epoch}");
@@ -120,7 +120,7 @@ impl Leaves for Checked {
         let mut reply = self
             .call(|readable| self.leaves.search(peer, with(readable), deadline, max_bytes))
             .await?;
-        self.check(peer, &mut reply.summary.answer, reply.files.iter().map(|it| &it.repo))?;
+        self.check(peer, &mut reply.summary.answer, reply.files.iter().map(|file| &file.repo))?;
         Ok(reply)
     }
 
@@ -138,7 +138,7 @@ impl Leaves for Checked {
         let repos = list
             .repositories
             .iter()
-            .map(|it| &it.name)
+            .map(|repo| &repo.name)
             .chain(list.skipped.first().map(|_| &request.repo));
         self.check(peer, &mut list.answer, repos)?;
         Ok(list)
@@ -176,13 +176,16 @@ impl Leaves for Checked {
             Some(Question::Place(place)) if found.place.is_some() => Some(&place.repo),
             _ => None,
         };
-        let repos =
-            found.symbols.iter().map(|it| &it.repo).chain(found.files.iter().map(|it| &it.repo));
-        let repos = repos.chain(found.owners.iter().map(|it| &it.repo));
+        let repos = found
+            .symbols
+            .iter()
+            .map(|symbol| &symbol.repo)
+            .chain(found.files.iter().map(|file| &file.repo));
+        let repos = repos.chain(found.owners.iter().map(|owners| &owners.repo));
         self.check(
             peer,
             &mut found.answer,
-            repos.chain(found.paths.iter().map(|it| &it.repo)).chain(of_place),
+            repos.chain(found.paths.iter().map(|path| &path.repo)).chain(of_place),
         )?;
         Ok(found)
     }

@@ -46,7 +46,7 @@ pub(crate) async fn rerank(
 ) -> Option<Advice> {
     let question = search.query.subject(Mode::Question).filter(|_| search.is_reranked)?;
     let (models, num) = (root.models(), files.len().min(NUM_RERANKED as usize));
-    let allowed: Vec<_> = files[..num].iter().filter(|it| models.allows(&it.repo)).collect();
+    let allowed: Vec<_> = files[..num].iter().filter(|file| models.allows(&file.repo)).collect();
     let texts: Vec<_> = allowed.iter().copied().map(block_text).collect();
     if texts.len() < 2 {
         return None;
@@ -69,9 +69,11 @@ pub(crate) async fn rerank(
             return Some(Advice { text, query: String::new() });
         }
     };
-    let (min, max) =
-        similarities.iter().fold((1f32, -1f32), |(min, max), it| (min.min(*it), max.max(*it)));
-    let mut gains = similarities.iter().map(|it| WEIGHT * (it - min) / (max - min).max(0.05));
+    let (min, max) = similarities
+        .iter()
+        .fold((1f32, -1f32), |(min, max), similarity| (min.min(*similarity), max.max(*similarity)));
+    let mut gains =
+        similarities.iter().map(|similarity| WEIGHT * (similarity - min) / (max - min).max(0.05));
     for file in &mut files[..num] {
         // An excluded repository is neither favoured nor penalised.
         let value = if models.allows(&file.repo) { gains.next()? } else { WEIGHT / 2.0 };

@@ -302,7 +302,7 @@ pub(crate) fn resolve_token(
     // Ingest issues tokens for the first generation, whose shards correspond to the stream
     // partitions.
     let of_stream = (token.generation == Generation::FIRST).then_some(cluster.sharding.partitions);
-    let Some(shards) = of_stream.or(all.entry(token.generation).map(|it| it.shards)) else {
+    let Some(shards) = of_stream.or(all.entry(token.generation).map(|entry| entry.shards)) else {
         let message = format!(
             "the version token is for generation {}, but this cluster serves generation {}",
             token.generation, cluster.sharding.generation
@@ -389,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_query_says_counts_instead_of_the_options() {
+    fn query_overrides_request_options() {
         let options = SearchOptions {
             limit: 9,
             all: true,
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_out_of_bounds_is_refused_by_name() {
+    fn out_of_range_option_is_rejected_by_name() {
         let with = |options: SearchOptions| move |r: &mut SearchRequest| r.options = Some(options);
         let none = SearchOptions::default();
         refused(Code::QueryBadValue, "limit", with(SearchOptions { limit: 10_001, ..none }));
@@ -440,7 +440,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_reaches_its_shard_only() {
+    fn version_token_applies_only_to_its_shard() {
         let resolved = resolve(|r| r.wait_for = "g1.2:7".into()).unwrap();
         assert_eq!(resolved.for_shard(ShardId(2), resolved.num_candidates()).min_position, 7);
         assert_eq!(resolved.for_shard(ShardId(1), resolved.num_candidates()).min_position, 0);

@@ -18,7 +18,7 @@ pub(crate) struct SearchPlugins {
 impl SearchPlugins {
     /// Returns the number of files to collect for rankers, or zero if no ranker is active.
     pub(crate) fn num_ranked(&self) -> u32 {
-        if self.rankers.iter().any(|it| it.plugin().is_ok()) { RANKED } else { 0 }
+        if self.rankers.iter().any(|ranker| ranker.plugin().is_ok()) { RANKED } else { 0 }
     }
 
     /// Returns a notice if the query uses tags or fields but no analyser is installed.
@@ -31,6 +31,6 @@ impl SearchPlugins {
 
 impl fmt::Debug for SearchPlugins {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.rankers.iter().map(|it| &it.id)).finish()
+        f.debug_list().entries(self.rankers.iter().map(|ranker| &ranker.id)).finish()
     }
 }

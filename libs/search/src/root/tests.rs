@@ -1,4 +1,4 @@
-//! The root over fake leaves: no engine, no network.
+//! Tests of the root with fake leaves, without an engine or a network.
 
 use super::*;
 use crate::{
@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 #[derive(Clone, Copy, PartialEq)]
 enum Behaviour {
     Well,
-    /// Well, with so many files that no buffer takes them all.
+    /// Responds with more files than any buffer can hold.
     Rich,
     /// Every shard has 100 files, and shard 0 has the best. The `slow` shard responds only after
     /// shard 0 has been asked for a full page.
@@ -150,7 +150,7 @@ fn skewed_files(search: &ShardSearch, node: &str) -> ShardReply {
 
 const SHARDS: u32 = 6;
 
-/// A root on node `me` with the given members, over leaves that behave so.
+/// Creates a root on node `me` with the given members and leaf behaviours.
 fn root(members: &[&str], behaviours: &[(&'static str, Behaviour)]) -> Root {
     root_with_shards(SHARDS, members, behaviours)
 }
@@ -193,7 +193,7 @@ async fn all_of(root: &Root, reader: Reader) -> EventStream {
     Searcher::new(root).search_stream(request(options), reader).await.unwrap()
 }
 
-/// Waits until `holds`, letting others work.
+/// Yields to other tasks until `holds` returns true.
 async fn until(what: &str, holds: impl Fn() -> bool) {
     let waited = async {
         while !holds() {
@@ -236,7 +236,7 @@ async fn the_best_of_all_shards_come_first() {
 }
 
 #[tokio::test]
-async fn one_dead_silent_or_busy_node_costs_nothing_of_the_answer() {
+async fn response_is_complete_despite_one_dead_hung_or_busy_node() {
     for behaviour in [Behaviour::Dead, Behaviour::Silent, Behaviour::Busy] {
         let root = root(&["a", "b"], &[("a", behaviour), ("b", Behaviour::Well)]);
         let summary = Searcher::new(&root)
@@ -251,7 +251,7 @@ async fn one_dead_silent_or_busy_node_costs_nothing_of_the_answer() {
 }
 
 #[tokio::test]
-async fn when_every_member_is_gone_it_answers_alone() {
+async fn root_searches_locally_if_every_member_is_unavailable() {
     let root = root(&["a", "b"], &[("me", Behaviour::Well)]);
     let summary = Searcher::new(&root)
         .search(request(SearchOptions::default()))
@@ -264,7 +264,7 @@ async fn when_every_member_is_gone_it_answers_alone() {
 }
 
 #[tokio::test]
-async fn silence_everywhere_ends_at_the_deadline() {
+async fn search_ends_at_the_deadline_if_no_node_responds() {
     let root = root(
         &["a", "b"],
         &[("a", Behaviour::Silent), ("b", Behaviour::Silent), ("me", Behaviour::Silent)],
@@ -275,7 +275,7 @@ async fn silence_everywhere_ends_at_the_deadline() {
 }
 
 #[tokio::test]
-async fn a_position_not_reached_fails_the_whole() {
+async fn search_fails_if_an_awaited_position_is_not_reached() {
     let root = root(&["a"], &[("a", Behaviour::Behind)]);
     let fault = Searcher::new(&root).search(request(SearchOptions::default())).await.unwrap_err();
     assert_eq!(fault.code, Code::WaitTimedOut);
@@ -305,11 +305,11 @@ fn path_of(event: &Event) -> Option<&str> {
 }
 
 #[tokio::test]
-async fn a_reader_who_takes_nothing_holds_up_no_shard_and_no_request() {
+async fn stalled_client_blocks_no_shard_or_request() {
     let root = root(&["a"], &[("a", Behaviour::Rich)]);
     let mut unread = Vec::new();
     for n in 1..=5 {
-        unread.push(all_of(&root, Reader::default()).await); // more than are worked on at once
+        unread.push(all_of(&root, Reader::default()).await); // exceeds the concurrency limit
         let everything = n * RICH * SHARDS as usize;
         let file = prost::Message::encoded_len(&some_files(1, 0, "a").files[0]);
         until("every shard's answer is here", || {
@@ -333,7 +333,7 @@ async fn a_reader_who_takes_nothing_holds_up_no_shard_and_no_request() {
 }
 
 #[tokio::test]
-async fn a_reader_who_takes_nothing_for_too_long_is_cut_off_and_told() {
+async fn stalled_client_is_disconnected_with_an_error() {
     let root = root(&["a"], &[("a", Behaviour::Rich)]);
     let cancel = CancellationToken::new();
     let timeout = Some(Duration::from_millis(50));
@@ -347,7 +347,7 @@ async fn a_reader_who_takes_nothing_for_too_long_is_cut_off_and_told() {
 }
 
 #[tokio::test]
-async fn requests_wait_for_a_place_and_only_what_is_beyond_is_refused() {
+async fn requests_are_queued_and_only_the_overflow_is_rejected() {
     let root = root(&["a"], &[("a", Behaviour::Silent), ("me", Behaviour::Silent)]);
     // Cache the parsed query. Otherwise the first poll of a search stops in the parser, before it takes a permit.
     query_parsing::parse("needle", Instant::now() + Duration::from_secs(60)).await.unwrap();
@@ -372,7 +372,7 @@ async fn requests_wait_for_a_place_and_only_what_is_beyond_is_refused() {
 }
 
 #[tokio::test]
-async fn names_of_all_shards_are_merged_in_order() {
+async fn symbols_of_all_shards_are_merged_in_order() {
     let root = root(&["a"], &[("a", Behaviour::Well)]);
     let options = NavigateOptions { limit: 4, ..Default::default() };
     let asked = ax_proto::search::SymbolQuestion { name: "n".into(), ..Default::default() };
@@ -387,7 +387,7 @@ async fn names_of_all_shards_are_merged_in_order() {
 
 /// The requests that make up one response share a single deadline.
 #[tokio::test]
-async fn the_deadline_of_a_question_counts_from_when_it_was_asked() {
+async fn navigation_deadline_is_measured_from_the_start_of_the_request() {
     let root = root(&["a"], &[("a", Behaviour::Well)]);
     let begun = Instant::now().checked_sub(Duration::from_secs(60));
     let options = NavigateOptions { begun, ..Default::default() };
@@ -399,7 +399,7 @@ async fn the_deadline_of_a_question_counts_from_when_it_was_asked() {
 }
 
 #[tokio::test]
-async fn names_without_any_shard_are_an_error() {
+async fn symbol_lookup_fails_if_no_shard_responds() {
     let root = root(&["a"], &[("a", Behaviour::Dead)]);
     let asked = ax_proto::search::SymbolQuestion { name: "n".into(), ..Default::default() };
     let found = Lookups::new(&root)

@@ -128,7 +128,7 @@ impl Root {
         if shown.is_empty() || !self.visibility.is_concealed && !shown.starts_with(SEALED) {
             return Ok(shown.to_owned());
         }
-        self.opened(shown).map(|it| it.to_string()).ok_or_else(|| {
+        self.opened(shown).map(|token| token.to_string()).ok_or_else(|| {
             CodedError::new(
                 Code::QueryBadValue,
                 "this version token was issued to a different caller or under different \

@@ -51,8 +51,8 @@ impl Searcher<'_> {
             Some(summary) if !summary.more => FirstPage::Complete(Box::new(found)),
             Some(_) => {
                 // Files with the last score may belong after others that were not read.
-                let last = found.files.last().map_or(0.0, |it| it.score);
-                found.files.retain(|it| it.score > last);
+                let last = found.files.last().map_or(0.0, |file| file.score);
+                found.files.retain(|file| file.score > last);
                 FirstPage::Best(found.files)
             }
         }
@@ -71,8 +71,8 @@ pub(crate) fn remove_sent(
         (&a.blob, &a.path, &a.repo, &a.branches) == (&b.blob, &b.path, &b.repo, &b.branches)
     };
     let removed: Vec<_> =
-        files.extract_if(.., |file| sent.iter().any(|it| is_same(it, file))).collect();
-    for file in sent.iter().filter(|file| !removed.iter().any(|it| is_same(it, file))) {
+        files.extract_if(.., |file| sent.iter().any(|other| is_same(other, file))).collect();
+    for file in sent.iter().filter(|file| !removed.iter().any(|other| is_same(other, file))) {
         if !summary.missing.iter().any(|gap| gap.repo.is_empty() && gap.shard == file.shard) {
             let reason =
                 format!("{}:{} changed during the search; search again", file.repo, file.path);

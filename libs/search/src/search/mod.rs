@@ -53,9 +53,9 @@ impl<'r> Searcher<'r> {
                 &resolved,
                 answer.as_ref().map(|answer| answer.summary.as_ref()),
             );
-            answer.map(|it| SearchResponse {
-                summary: it.summary.map(|it| self.root.shown(it)),
-                ..it
+            answer.map(|response| SearchResponse {
+                summary: response.summary.map(|summary| self.root.shown(summary)),
+                ..response
             })
         })
     }
@@ -77,7 +77,10 @@ impl<'r> Searcher<'r> {
         let answer =
             RevisionSearch::new(self.root).gather_files_or_revision(&resolved, &reservation).await;
         let (answer, _) = answer.inspect_err(|fault| self.root.record_failure(fault))?;
-        Ok(SearchResponse { summary: answer.summary.map(|it| self.root.shown(it)), ..answer })
+        Ok(SearchResponse {
+            summary: answer.summary.map(|summary| self.root.shown(summary)),
+            ..answer
+        })
     }
 
     /// Resolves the request and waits for a permit until the request's deadline. Fails if the queue

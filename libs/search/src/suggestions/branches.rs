@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_out_is_told_of_the_repositories_that_are_searched() {
+    fn unindexed_branches_are_reported_only_for_searched_repositories() {
         for (query, is_empty, start) in [
             ("x branch:topic/0", false, "The branch topic/06 of many and one more are present"),
             ("x branch:topic/06", true, "The branch topic/06 of many is present"),

@@ -99,7 +99,9 @@ impl<'r> Suggestions<'r> {
             .filter(|_| !resolved.options.count_only && !is_history)
         {
             let deadline = resolved.deadline.min(Instant::now() + self.time_for_variants());
-            if !is_empty || self.count(&query, deadline).await.is_none_or(|it| !it.is_nothing()) {
+            if !is_empty
+                || self.count(&query, deadline).await.is_none_or(|count| !count.is_nothing())
+            {
                 advice.push(Advice {
                     text: "As a question, in which every word is optional:".to_owned(),
                     query,

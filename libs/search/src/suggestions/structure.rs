@@ -29,20 +29,24 @@ impl Suggestions<'_> {
 
 fn describe(pattern: &StructuralPattern, preferred: &str) -> Option<String> {
     let mut all: Vec<_> = pattern.readings().collect();
-    all.sort_by_key(|it| {
+    all.sort_by_key(|reading| {
         (
-            it.language.name != preferred,
-            COMMON.iter().position(|name| *name == it.language.name).unwrap_or(COMMON.len()),
-            it.language.group,
+            reading.language.name != preferred,
+            COMMON.iter().position(|name| *name == reading.language.name).unwrap_or(COMMON.len()),
+            reading.language.group,
         )
     });
-    let (first, tree) = all.iter().find_map(|it| Some((it.language, it.tree?)))?;
+    let (first, tree) = all.iter().find_map(|reading| Some((reading.language, reading.tree?)))?;
     let more = if tree.chars().count() > MAX_TREE_CHARS { "…" } else { "" };
     let mut text = format!("Parsed in {} as {tree:.MAX_TREE_CHARS$}{more}.", first.name);
-    let has_rust = all.iter().any(|it| it.language.name == "Rust" && it.tree.is_some());
-    all.retain(|it| !it.language.counts_as(first) && it.language.group.is_none());
-    let invalid: Vec<_> =
-        all.iter().filter(|it| it.tree.is_none()).map(|it| it.language.name).collect();
+    let has_rust =
+        all.iter().any(|reading| reading.language.name == "Rust" && reading.tree.is_some());
+    all.retain(|reading| !reading.language.counts_as(first) && reading.language.group.is_none());
+    let invalid: Vec<_> = all
+        .iter()
+        .filter(|reading| reading.tree.is_none())
+        .map(|reading| reading.language.name)
+        .collect();
     if all.len() > invalid.len() {
         let others = ax_common::plural(all.len() - invalid.len(), "other language");
         text += &format!(" Also searched {others} with a grammar; add lang: to choose one.");

@@ -23,8 +23,10 @@ pub struct ShardReply {
 impl ShardReply {
     /// Creates a reply and computes the encoded size of its files.
     pub fn new(files: Vec<FileMatch>, summary: LeafSummary) -> Self {
-        let layout = |it: &FileMatch| it.packed_lines.iter().for_each(|it| prefetch(&it.layout));
-        let file_bytes = prefetching(files.iter(), layout).map(|it| it.encoded_len() as u64).sum();
+        let layout =
+            |file: &FileMatch| file.packed_lines.iter().for_each(|lines| prefetch(&lines.layout));
+        let file_bytes =
+            prefetching(files.iter(), layout).map(|file| file.encoded_len() as u64).sum();
         Self { files, summary, file_bytes }
     }
 

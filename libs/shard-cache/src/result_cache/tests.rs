@@ -1,4 +1,4 @@
-//! The cache by itself, with made-up answers and a clock that the tests move.
+//! Tests of the result cache, with fake replies and a fake clock.
 
 use super::*;
 use ax_model::{Generation, ManifestVersion, ShardId};
@@ -24,7 +24,7 @@ fn key(query: &str) -> ResultKey {
     key_with(query, &SearchOptions { limit: 50, ..Default::default() })
 }
 
-/// An answer of about so many bytes.
+/// Builds a reply of about `num_bytes` bytes.
 fn reply(num_bytes: usize) -> ShardReply {
     let file = FileMatch { path: "x".repeat(num_bytes), ..Default::default() };
     let summary = LeafSummary { num_files: 1, ..Default::default() };
@@ -58,7 +58,7 @@ fn cache_of(max_bytes: u64) -> ResultCache {
 }
 
 #[test]
-fn what_is_put_is_had_again() {
+fn stored_reply_is_returned() {
     let cache = cache_of(1 << 20);
     assert_eq!(cache.get(&key("a")), None);
     cache.put(key("a"), &reply(100));
@@ -80,7 +80,7 @@ fn spellings_of_one_query_share_an_entry() {
 }
 
 #[test]
-fn what_shapes_an_answer_is_in_the_key() {
+fn key_includes_every_input_that_affects_results() {
     let plain = SearchOptions { limit: 50, ..Default::default() };
     let options = [
         SearchOptions { limit: 51, ..plain },
@@ -113,7 +113,7 @@ fn what_shapes_an_answer_is_in_the_key() {
 }
 
 #[test]
-fn only_whole_answers_may_be_kept() {
+fn only_complete_replies_are_cacheable() {
     let whole = LeafSummary { more: true, ..Default::default() };
     let fresh = ShardAnswer::default();
     assert!(is_cacheable(&whole, &fresh));
@@ -123,7 +123,7 @@ fn only_whole_answers_may_be_kept() {
 }
 
 #[test]
-fn what_is_too_large_is_not_kept_and_pushes_nothing_out() {
+fn oversized_reply_is_not_cached_and_evicts_nothing() {
     let cache = cache_of(64 << 10);
     cache.put(key("small"), &reply(100));
     cache.put(key("large"), &reply(2 << 10));
@@ -137,9 +137,9 @@ fn what_is_too_large_is_not_kept_and_pushes_nothing_out() {
     assert_eq!(huge.get(&key("large")), None);
 }
 
-/// Three hundred times the cache passes through; least recently used would keep nothing else.
+/// The scan is 300 times the size of the cache, so LRU would evict every other entry.
 #[test]
-fn one_scan_does_not_push_out_what_is_asked_again_and_again() {
+fn scan_does_not_evict_frequently_used_entries() {
     let cache = cache_of(64 << 10);
     let scan = |from: usize, to: usize| {
         for n in from..to {
@@ -153,7 +153,7 @@ fn one_scan_does_not_push_out_what_is_asked_again_and_again() {
     scan(0, 20_000);
     assert!(cache.get(&key("hot")).is_some());
 
-    // And what becomes hot after a scan gets in.
+    // An entry that becomes popular after the scan is still admitted.
     cache.put(key("later"), &reply(100));
     assert!((0..3).all(|_| cache.get(&key("later")).is_some()));
     scan(20_000, 40_000);
@@ -162,7 +162,7 @@ fn one_scan_does_not_push_out_what_is_asked_again_and_again() {
 }
 
 #[test]
-fn an_answer_is_found_anew_when_it_is_old() {
+fn expired_entry_is_a_miss() {
     let clock = ManualClock::new();
     let rules = ResultRules { max_bytes: 1 << 20, max_age: MAX_AGE };
     let cache = ResultCache::with_clock(rules, clock.clock());
@@ -177,7 +177,7 @@ fn an_answer_is_found_anew_when_it_is_old() {
 }
 
 #[test]
-fn what_no_view_can_ask_for_and_what_is_old_is_swept() {
+fn sweep_removes_expired_entries_and_entries_of_closed_views() {
     let clock = ManualClock::new();
     let rules = ResultRules { max_bytes: 1 << 20, max_age: MAX_AGE };
     let cache = ResultCache::with_clock(rules, clock.clock());
@@ -193,13 +193,13 @@ fn what_no_view_can_ask_for_and_what_is_old_is_swept() {
 }
 
 #[test]
-fn no_bytes_is_no_cache() {
+fn zero_size_disables_the_cache() {
     assert!(ResultCache::new(ResultRules { max_bytes: 0, ..Default::default() }).is_none());
     assert!(ResultCache::new(ResultRules::default()).is_some());
 }
 
 #[test]
-fn metrics_count_what_happens() {
+fn metrics_count_cache_operations() {
     let recorder = PrometheusBuilder::new().build_recorder();
     let clock = ManualClock::new();
     metrics::with_local_recorder(&recorder, || {
@@ -234,9 +234,9 @@ fn metrics_count_what_happens() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: ax_harness::quick_or_full(30, 200), failure_persistence: None, ..Default::default() })]
 
-    /// Counted apart from the cache's own books: what its entries hold in keys and answers.
+    /// Measures the keys and replies independently of the cache's own accounting.
     #[test]
-    fn it_never_holds_more_than_it_may(
+    fn cache_never_exceeds_its_size_limit(
         max_bytes in 1u64..(256 << 10),
         entries in prop::collection::vec((1usize..4_000, 0usize..6_000, any::<bool>()), 1..150),
     ) {
@@ -258,7 +258,7 @@ proptest! {
     }
 
     #[test]
-    fn a_key_weighs_its_query(query in "[a-z]{1,3000}") {
+    fn key_size_includes_the_query(query in "[a-z]{1,3000}") {
         let weight = key(&format!("\"{query}\"")).weight();
         prop_assert!(weight >= query.len() as u64 + size_of::<ResultKey>() as u64);
         prop_assert!(weight <= query.len() as u64 + 200);

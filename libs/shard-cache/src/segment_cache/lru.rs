@@ -50,7 +50,7 @@ mod tests {
     }
 
     #[test]
-    fn the_least_recently_used_goes_first() {
+    fn least_recently_used_segment_is_evicted_first() {
         let all = uses(&[("a", 10, 3, false), ("b", 10, 1, false), ("c", 10, 2, false)]);
         assert_eq!(to_evict(&all, 30), [] as [&str; 0]);
         assert_eq!(to_evict(&all, 29), ["b"]);
@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_in_use_stays() {
+    fn segment_in_use_is_not_evicted() {
         let all = uses(&[("a", 10, 1, true), ("b", 10, 2, false)]);
         assert_eq!(to_evict(&all, 0), ["b"]);
     }

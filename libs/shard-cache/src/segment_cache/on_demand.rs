@@ -162,7 +162,8 @@ impl SegmentCache {
         let Some(file) = weak.upgrade().and_then(|open| open.partial.clone()) else {
             return Ok(());
         };
-        let still_open = || weak.upgrade().filter(|it| it.is_current() && !it.needs_reopening());
+        let still_open =
+            || weak.upgrade().filter(|segment| segment.is_current() && !segment.needs_reopening());
         file.fill(|| still_open().is_some() && self.has_room_to_fill()).await?;
         let (cache, Some(open)) = (self.clone(), still_open()) else { return Ok(()) };
         try_blocking(move || {

@@ -33,7 +33,8 @@ pub(super) fn large_merges(
 /// Returns the segments that bring a view of `shown` up to `head`, or `None` if adding segments
 /// cannot do that.
 fn additions<'a>(shown: &Manifest, head: &'a Manifest) -> Option<Vec<&'a SegmentEntry>> {
-    let lineage = |it: &Manifest| (it.log_id.clone(), it.rebuilt, it.resumptions);
+    let lineage =
+        |manifest: &Manifest| (manifest.log_id.clone(), manifest.rebuilt, manifest.resumptions);
     if head.position() <= shown.position() || lineage(head) != lineage(shown) {
         return None;
     }
@@ -58,8 +59,10 @@ impl Shards {
         let done = CancellationToken::new();
         let download = async {
             let _done = done.clone().drop_guard();
-            let fetches: Vec<_> =
-                outputs.iter().map(|it| self.cache.get(&slot.store, it, false).boxed()).collect();
+            let fetches: Vec<_> = outputs
+                .iter()
+                .map(|entry| self.cache.get(&slot.store, entry, false).boxed())
+                .collect();
             stream::iter(fetches).buffered(FETCHES).collect::<Vec<_>>().await
         };
         let bridges = async {

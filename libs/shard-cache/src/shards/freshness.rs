@@ -143,7 +143,7 @@ mod tests {
         Published { failure: failure.into(), position: 7, ..Published::default() }
     }
 
-    /// Checks what a view at position 7 says after so many seconds.
+    /// Checks the staleness that a view at position 7 reports after `seconds`.
     fn check(freshness: &Freshness, seconds: u64, expected: Option<(Code, &str)>) {
         let now = Instant::now() + Duration::from_secs(seconds);
         let found = freshness.why_stale_at(Offset(7), now);
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_store_that_is_away_for_long_is_named() {
+    fn long_store_outage_is_reported() {
         check(&Freshness::default(), 1000, None);
         let freshness = refreshed();
         check(&freshness, 24, None);
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_shard_that_nobody_takes_over_is_named() {
+    fn shard_without_an_indexer_is_reported() {
         let freshness = refreshed();
         freshness.update_owner(true);
         freshness.update_owner(true);
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_counts_once_it_lasts_and_until_the_view_is_beyond() {
+    fn persistent_failure_is_reported_until_the_view_passes_its_position() {
         let freshness = refreshed();
         freshness.update(&hint("AX-C008: no"));
         check(&freshness, 14, None);

@@ -10,7 +10,9 @@ use std::{collections::HashSet, sync::Arc};
 ///
 /// The cache may hold segments that the store deleted long ago, so a list of the purged segments would not be enough.
 pub async fn erase_old_segments(generations: &[Arc<Shards>]) -> Result<bool, ShardError> {
-    let Some(cache) = generations.first().map(|it| it.cache.clone()) else { return Ok(true) };
+    let Some(cache) = generations.first().map(|shards| shards.cache.clone()) else {
+        return Ok(true);
+    };
     for shards in generations {
         for shard in shards.open_views().iter().map(|view| view.shard()).collect::<Vec<_>>() {
             shards.refresh(shard).await?;

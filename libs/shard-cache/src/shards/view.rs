@@ -62,8 +62,10 @@ impl ShardView {
         previous: Option<ReusableParts>,
     ) -> Result<Self, EngineError> {
         let previous = previous.unwrap_or_default();
-        let (commits, files) =
-            opened.iter().map(|open| open.segment().clone()).partition(|it| it.is_history());
+        let (commits, files) = opened
+            .iter()
+            .map(|open| open.segment().clone())
+            .partition(|segment| segment.is_history());
         let (history, snapshot) =
             (updated(previous.history, commits)?, updated(previous.snapshot, files)?);
         static OPENINGS: AtomicU64 = AtomicU64::new(0);
@@ -220,7 +222,7 @@ impl ShardView {
     pub fn analysed(&self) -> Vec<u64> {
         let segments = self.entries().filter(|entry| !entry.is_history);
         let mut stamps: Vec<u64> =
-            segments.filter(|it| it.num_docs > 0).map(|it| it.analysed).collect();
+            segments.filter(|entry| entry.num_docs > 0).map(|entry| entry.analysed).collect();
         stamps.sort_unstable();
         stamps.dedup();
         stamps

@@ -180,7 +180,7 @@ fn event_row(logged: &LoggedEventBody) -> Markup {
 
 fn stored_values(call: &CallerContext, id: &str) -> Result<Params, CodedError> {
     let all = call.cluster.as_ref().map(|view| view.monitors.rows()).unwrap_or_default();
-    let monitor = all.get(id).filter(|it| call.caller.owns(it.owner.as_ref()));
+    let monitor = all.get(id).filter(|monitor| call.caller.owns(monitor.owner.as_ref()));
     let monitor = monitor.ok_or_else(|| CodedError::new(Code::NotFound, "monitor not found"))?;
     let addresses = |kind| {
         let targets = monitor.targets.iter().filter(|target| target.kind() == kind);

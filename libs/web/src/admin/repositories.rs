@@ -108,8 +108,9 @@ fn row(repo: &KnownRepository) -> Markup {
     let link = address("/admin/repository", &[("name", &repo.name)]);
     let state = State::of(repo);
     let progress = repo.progress.as_ref().filter(|_| state == State::Importing);
-    let percent =
-        progress.and_then(|it| it.files_done.saturating_mul(100).checked_div(it.files_total));
+    let percent = progress.and_then(|progress| {
+        progress.files_done.saturating_mul(100).checked_div(progress.files_total)
+    });
     html! {
         tr {
             td class="wide" { a data-result href=(link) { (Name(&repo.name)) } }

@@ -31,8 +31,8 @@ async fn show(visit: Visit) -> Result<Response, CodedError> {
 }
 
 fn render(status: &StatusBody) -> Markup {
-    let members = html! { @for it in &status.members { (member(it, &status.leader)) } };
-    let shards = html! { @for it in &status.shards { (shard(it)) } };
+    let members = html! { @for row in &status.members { (member(row, &status.leader)) } };
+    let shards = html! { @for row in &status.shards { (shard(row)) } };
     html! {
         (heading("Cluster status", &Markup::default()))
         (problems(&troubles(status)))
@@ -69,7 +69,8 @@ fn problems(all: &[String]) -> Markup {
 }
 
 fn totals(status: &StatusBody) -> Markup {
-    let lags = status.shards.iter().map(|shard| shard.published.as_ref().map(|it| it.lag));
+    let lags =
+        status.shards.iter().map(|shard| shard.published.as_ref().map(|published| published.lag));
     let lag: Option<u64> = lags.sum();
     let failing = status.repositories.iter().filter(|repo| !repo.failure.is_empty()).count();
     let figures = [
@@ -111,17 +112,17 @@ fn shard(shard: &ShardStatusBody) -> Markup {
     let state = match published {
         _ if !shard.load_failure.is_empty() => badge("not loaded", true),
         None => badge("unknown", false),
-        Some(it) if !it.failure.is_empty() => badge("stalled", true),
-        Some(it) if it.rebuild.is_some() => badge("rebuilding", true),
-        Some(it) if !it.damaged_segments.is_empty() => badge("damaged", true),
-        Some(it) if it.lag > 0 => badge("indexing", false),
+        Some(published) if !published.failure.is_empty() => badge("stalled", true),
+        Some(published) if published.rebuild.is_some() => badge("rebuilding", true),
+        Some(published) if !published.damaged_segments.is_empty() => badge("damaged", true),
+        Some(published) if published.lag > 0 => badge("indexing", false),
         Some(_) => badge("up to date", false),
     };
     html! {
         tr {
             td { (shard.shard) }
             td { (state) }
-            td { (published.map(|it| number(it.lag)).unwrap_or_default()) }
+            td { (published.map(|published| number(published.lag)).unwrap_or_default()) }
             td { @if shard.indexer.is_empty() { "none" } @else { (Name(&shard.indexer)) } }
             td { (Name(shard.replicas.join(", "))) }
         }

@@ -37,7 +37,9 @@ pub(crate) async fn show(
     let has_more = summary.groups.is_empty() && (summary.more || found.len() > limit);
     let mut page: Vec<_> = found.into_iter().take(limit).skip(from).map(file_body).collect();
     // `select:file` lists all files of a commit, which can be thousands.
-    page.iter_mut().flat_map(|it| &mut it.history).for_each(|it| it.files.truncate(PAGE));
+    page.iter_mut()
+        .flat_map(|found| &mut found.history)
+        .for_each(|commit| commit.files.truncate(PAGE));
     let list = ax_telemetry::blocking(move || commits(&page, from)).await?;
     let next = address("/", &[("q", typed), ("limit", &most.min(limit + PAGE).to_string())]);
     let body = html! {

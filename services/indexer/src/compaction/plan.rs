@@ -130,7 +130,7 @@ mod tests {
             let found = next_to_parse(
                 &entries,
                 &POLICY,
-                |it| it.num_unparsed > 0,
+                |entry| entry.num_unparsed > 0,
                 |_| false,
                 |id| busy.contains(id),
             );
@@ -141,8 +141,13 @@ mod tests {
     #[test]
     fn unmergeable_segment_is_parsed() {
         let (entries, _) = segments("99* 5* 5 5");
-        let found =
-            next_to_parse(&entries, &POLICY, |it| it.num_unparsed > 0, |id| id.0 == "2", |_| false);
+        let found = next_to_parse(
+            &entries,
+            &POLICY,
+            |entry| entry.num_unparsed > 0,
+            |id| id.0 == "2",
+            |_| false,
+        );
         assert_eq!(found, Some(1), "not before the merge is tried again");
     }
 
@@ -168,7 +173,7 @@ mod tests {
                     let place = next_to_parse(
                         &entries,
                         &POLICY,
-                        |it| it.num_unparsed > 0,
+                        |entry| entry.num_unparsed > 0,
                         |_| false,
                         |id| merging.contains(id),
                     );

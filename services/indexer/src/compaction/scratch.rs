@@ -91,7 +91,8 @@ impl Scratch {
         inputs: Option<&BTreeSet<SegmentId>>,
     ) -> Result<(), IndexerError> {
         let before = std::mem::take(&mut *self.published.lock());
-        let entries: BTreeMap<_, _> = manifest.all_segments().map(|it| (&it.id, it)).collect();
+        let entries: BTreeMap<_, _> =
+            manifest.all_segments().map(|entry| (&entry.id, entry)).collect();
         let mut files = tokio::fs::read_dir(&self.folder).await?;
         while let Some(file) = files.next_entry().await? {
             let id = segment_id(&file.path());

@@ -120,7 +120,7 @@ fn rebuild_drops_no_unrecoverable_documents_without_consent() {
     check(&idle, 1, Err(cut), "begin 1, or read on");
     check(&under_way, 6, Ok(()), "begin 6, or read on");
     check(&idle, 0, Err(forgotten()), "begin 1 once it lacks nothing");
-    check(&idle, 1, Err(forgotten()), "begin 1"); // it has said what is missing
+    check(&idle, 1, Err(forgotten()), "begin 1"); // the loss has been reported
     for (before_loss, wanted) in [(None, 1), (Some(1), 1)] {
         let expected = "begin 1 once new is filled";
         check_after(before_loss, &idle, wanted, Err(recreated()), expected);

@@ -134,7 +134,8 @@ impl Follower {
             Some(stored) => self.adopt(stored.value),
             None => self.save().await?,
         }
-        let changed_at_ms = cluster.get::<Connection>(&self.name).await?.map(|it| it.value.number);
+        let changed_at_ms =
+            cluster.get::<Connection>(&self.name).await?.map(|stored| stored.value.number);
         if changed_at_ms > Some(self.state.tried_at_ms.cast_unsigned()) {
             self.forget_limits();
         }
@@ -191,7 +192,9 @@ impl Follower {
         let lag_ms = self.client.settings().push_time_lag_ms();
         let mut fetches = Vec::new();
         for name in self.push_times.changed(listing, lag_ms, now_ms()) {
-            let own = known.get(&name).filter(|it| it.connection == self.name && !it.removed);
+            let own = known.get(&name).filter(|registration| {
+                registration.connection == self.name && !registration.removed
+            });
             if let Some(registration) = own {
                 fetches.push(self.ingest.fetch_changed(registration));
             }
@@ -203,18 +206,18 @@ impl Follower {
         let (mut tasks, mut failure) =
             (self.connections.cluster().table::<ConnectionTask>(), LastFailure::default());
         loop {
-            let is_open = |it: &&ConnectionTask| {
-                it.connection == self.name
-                    && it.ended_at_ms == 0
-                    && now_ms() - it.asked_at_ms < CONNECTION_TASK_MS
+            let is_open = |task: &&ConnectionTask| {
+                task.connection == self.name
+                    && task.ended_at_ms == 0
+                    && now_ms() - task.asked_at_ms < CONNECTION_TASK_MS
             };
             let task = tasks
                 .loaded()
                 .await
                 .values()
                 .filter(is_open)
-                .min_by_key(|it| it.asked_at_ms)
-                .map(|it| it.id.clone());
+                .min_by_key(|task| task.asked_at_ms)
+                .map(|task| task.id.clone());
             let result = self.turn(task).await;
             if result.is_err() {
                 sleep(TICK * 5).await;
@@ -263,7 +266,7 @@ impl Follower {
         let (published, events) = (self.connections.published().await?, self.events().await?);
         // Leave repositories that a webhook has since hidden to the next listing.
         for hidden in events.hidden.iter().filter(|_| events.count != self.num_events) {
-            self.pending.retain(|it| !it.registers(&hidden.host_id));
+            self.pending.retain(|step| !step.registers(&hidden.host_id));
         }
         for mut step in std::mem::take(&mut self.pending) {
             if !self.connections.finish(&mut step, &published).await? {
@@ -308,10 +311,10 @@ impl Follower {
         self.pending = self.connections.apply(&steps, &known).await?;
         self.pending.iter_mut().for_each(|step| step.continue_from(&earlier));
         self.fetch_pushed(&listing, &known).await;
-        let failure = listing.failure.map(|it| it.fault);
+        let failure = listing.failure.map(|failure| failure.fault);
         if failure
             .as_ref()
-            .is_none_or(|it| matches!(it.code, Code::HostRefused | Code::UnknownOwner))
+            .is_none_or(|error| matches!(error.code, Code::HostRefused | Code::UnknownOwner))
         {
             self.due = Instant::now() + interval;
         }
@@ -322,7 +325,10 @@ impl Follower {
     /// Lists the host's repositories and returns a plan without applying it.
     pub async fn plan(&mut self, allow_removals: bool) -> Result<Planned, CodedError> {
         let listing = self.list().await?;
-        Ok((self.compare(&listing, allow_removals).await?.0, listing.failure.map(|it| it.fault)))
+        Ok((
+            self.compare(&listing, allow_removals).await?.0,
+            listing.failure.map(|failure| failure.fault),
+        ))
     }
 
     pub fn check_limit(&self) -> Result<(), CodedError> {
@@ -338,10 +344,11 @@ impl Follower {
     async fn list(&mut self) -> Result<Listing, CodedError> {
         self.check_limit()?;
         let listing = self.client.list().await;
-        if let Some(wait) = listing.failure.as_ref().and_then(|it| it.wait) {
+        if let Some(wait) = listing.failure.as_ref().and_then(|failure| failure.wait) {
             self.state.limited_until_ms = now_ms() + wait.as_secs().cast_signed() * 1000;
         }
-        let result = listing.failure.as_ref().map_or("complete", |it| it.fault.code.as_str());
+        let result =
+            listing.failure.as_ref().map_or("complete", |failure| failure.fault.code.as_str());
         metrics::counter!("ax_ingest_listings_total", "connection" => self.name.clone(), "result" => result).increment(1);
         Ok(listing)
     }
@@ -354,9 +361,10 @@ impl Follower {
         // A webhook records its event before it removes a registration. Read them in the opposite
         // order, so that a removal is never seen without its event.
         let known = self.connections.cluster().list::<Registration>().await?;
-        let known = known.into_iter().map(|it| (it.value.name.clone(), it.value)).collect();
+        let known =
+            known.into_iter().map(|stored| (stored.value.name.clone(), stored.value)).collect();
         let mut hidden = self.events().await?.hidden;
-        hidden.retain(|it| it.until_ms > now_ms());
+        hidden.retain(|entry| entry.until_ms > now_ms());
         let applied = &self.state.applied_settings;
         let situation = PlanInput {
             connection: &self.name,
@@ -379,13 +387,14 @@ impl Follower {
         if let Some(error) = &listing.failure {
             tracing::warn!(connection = self.name, fault = %error.fault, "the repository listing is incomplete");
             self.state.failure = error.fault.to_string();
-            for seen in listing.repositories.iter().filter(|it| it.excluded_by.is_none()) {
+            for seen in listing.repositories.iter().filter(|repo| repo.excluded_by.is_none()) {
                 self.missed.remove(&seen.name);
             }
             return;
         }
-        let named =
-            |action| steps.iter().filter(move |it| it.action == action).map(|it| it.name.clone());
+        let named = |action| {
+            steps.iter().filter(move |step| step.action == action).map(|step| step.name.clone())
+        };
         self.missed = named(Action::Wait).chain(named(Action::Hold)).collect();
         if named(Action::Wait).next().is_none() {
             self.state.applied_settings = selection_hash(&self.client.settings().given);
@@ -401,7 +410,8 @@ impl Follower {
         set_held(&self.name, held);
         self.state.failure.clear();
         (self.state.complete_at_ms, self.state.counts) = (now_ms(), counts(steps));
-        self.state.has_push_times = listing.repositories.iter().any(|it| it.pushed_at_ms.is_some());
+        self.state.has_push_times =
+            listing.repositories.iter().any(|repo| repo.pushed_at_ms.is_some());
         self.connections.cover(&self.name, self.client.settings(), &self.state);
     }
 
@@ -412,7 +422,13 @@ impl Follower {
     }
 
     async fn events(&self) -> Result<ConnectionEvents, CodedError> {
-        Ok(self.connections.cluster().get(&self.name).await?.map(|it| it.value).unwrap_or_default())
+        Ok(self
+            .connections
+            .cluster()
+            .get(&self.name)
+            .await?
+            .map(|stored| stored.value)
+            .unwrap_or_default())
     }
 
     fn without_token(&self) -> ConnectionSettings {

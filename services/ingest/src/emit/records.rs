@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wipe_reaches_every_shard_once() {
+    fn repository_deletion_reaches_every_shard_once() {
         let records = maker(2, &[]);
         let (here, elsewhere) = (records.wipe(), records.leave());
         let shards: BTreeSet<_> =
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn the_traces_travel_along() {
+    fn records_carry_the_trace_context() {
         let records = maker(1, &[]).path("f".into(), Vec::new());
         let traces: Vec<_> = codec::traceparents(&records[0].headers).collect();
         assert_eq!(traces, ["00-trace", "00-other"]);

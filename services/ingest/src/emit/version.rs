@@ -88,7 +88,7 @@ impl VersionMaker<'_> {
         }
         let (mut files, mut contents) = (Vec::new(), Vec::new());
         for (path, versions) in paths {
-            for content in versions.iter_mut().map(|it| &mut it.content) {
+            for content in versions.iter_mut().map(|version| &mut version.content) {
                 let Content::Inline(text) = &*content else { continue };
                 files.push((key_path(path.as_ref()), text.clone()));
                 *content = Content::Skipped(SkipReason::FilterFailed); // until the filter returns a result

@@ -102,7 +102,8 @@ impl Check {
     async fn attempt(&self) -> Result<(), IngestError> {
         let permit = self.permits.clone().acquire_owned().await;
         let (check, mut monitors) = (self.clone(), self.deps.records.monitors().await?);
-        Arc::make_mut(&mut monitors.0).retain(|_, it| it.record.created_at_ms <= self.push.at_ms);
+        Arc::make_mut(&mut monitors.0)
+            .retain(|_, monitor| monitor.record.created_at_ms <= self.push.at_ms);
         let events = in_background("ax-monitors", Priority::Reduced, move || {
             let _permit = permit;
             check.open().map(|push| detect::events(&push, &monitors, Effort::Unlimited))

@@ -40,7 +40,7 @@ pub(super) fn events(push: &Push, monitors: &ActiveMonitors, effort: Effort) -> 
     let relevant = monitors
         .0
         .values()
-        .filter(|it| it.query.expr.may_match_repository(&push.registration.name));
+        .filter(|monitor| monitor.query.expr.may_match_repository(&push.registration.name));
     let mut watches: Vec<_> = relevant
         .map(|monitor| Watch { push, monitor, events: Vec::new(), gap: None, is_too_slow: false })
         .collect();
@@ -61,7 +61,7 @@ pub(super) fn rewrites_default(push: &Push) -> bool {
     let old = push.before.iter().find(|old| old.0 == *name).or(push.before.first());
     old.is_some_and(|(_, old)| {
         !ax_history::divergence(&unlimited_graph(&repo), *new, *old)
-            .is_ok_and(|it| it.commits.is_empty())
+            .is_ok_and(|divergence| divergence.commits.is_empty())
     })
 }
 
@@ -81,7 +81,7 @@ fn check_commits(
     }
     let mut commits = pushed_commits(push, &repo, &graph)?;
     let mut atoms = watches.iter().flat_map(|watch| watch.monitor.query.atoms());
-    if atoms.any(|(atom, _)| matches!(atom, ax_query::Atom::Branch(it) if !it.is_head())) {
+    if atoms.any(|(atom, _)| matches!(atom, ax_query::Atom::Branch(branch) if !branch.is_head())) {
         let inherited = inherited_commits(push, &repo, &graph, &commits)?;
         commits.extend(inherited.into_iter().map(|commit| (commit, false)));
     }
@@ -178,16 +178,20 @@ fn inherited_commits(
     pushed: &[(MovedCommit, bool)],
 ) -> Result<Vec<MovedCommit>, CodedError> {
     let (default, mut found) = (&push.after[0].0, std::collections::BTreeMap::new());
-    let unmerged: BTreeSet<_> =
-        pushed.iter().filter(|(it, _)| !it.after.contains(default)).map(|(it, _)| it.id).collect();
+    let unmerged: BTreeSet<_> = pushed
+        .iter()
+        .filter(|(commit, _)| !commit.after.contains(default))
+        .map(|(commit, _)| commit.id)
+        .collect();
     for new @ (name, id) in &push.after[1..] {
         let old =
             push.before.iter().find(|old| old.0 == *name && old.1 != *id && repo.has_object(old.1));
         let Some(old) = old else { continue };
         let moved =
             ax_history::moved_commits(graph, std::slice::from_ref(old), std::slice::from_ref(new))?;
-        for commit in
-            moved.into_iter().filter(|it| it.before.is_empty() && !unmerged.contains(&it.id))
+        for commit in moved
+            .into_iter()
+            .filter(|commit| commit.before.is_empty() && !unmerged.contains(&commit.id))
         {
             let on_default = MovedCommit {
                 before: vec![default.clone()],
@@ -211,8 +215,9 @@ fn imported_commits(
     moved: &[MovedCommit],
 ) -> Result<BTreeSet<ObjectId>, CodedError> {
     let was_indexed = |branch: &String| push.before.iter().any(|(name, _)| name == branch);
-    let appeared =
-        moved.iter().filter(|it| !it.after.is_empty() && !it.after.iter().any(was_indexed));
+    let appeared = moved
+        .iter()
+        .filter(|commit| !commit.after.is_empty() && !commit.after.iter().any(was_indexed));
     let appeared: BTreeSet<_> = appeared.map(|commit| commit.id).collect();
     let tips: BTreeSet<_> = push.recorded.tips_over_limit.iter().collect();
     let mut next: Vec<_> =

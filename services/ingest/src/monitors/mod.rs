@@ -60,14 +60,16 @@ impl Push {
     ) -> Option<Self> {
         let checkpoint = checkpoint?;
         let recorded = crate::checkpoint::monitored(checkpoint)?;
-        let mut before = parse_heads(recorded.heads.iter().map(|it| (&it.name, &it.commit)));
-        let after = parse_heads(snapshot.target.branches.iter().map(|it| (&it.name, &it.commit)));
+        let mut before = parse_heads(recorded.heads.iter().map(|head| (&head.name, &head.commit)));
+        let after = parse_heads(
+            snapshot.target.branches.iter().map(|branch| (&branch.name, &branch.commit)),
+        );
         if is_first_step
             && ![0, branch_selection(registration)].contains(&checkpoint.branch_selection)
         {
             // Branches that new settings select are imported, not pushed.
             let earlier =
-                |head: &Head| before.iter().find(|it| it.0 == head.0).unwrap_or(head).clone();
+                |head: &Head| before.iter().find(|old| old.0 == head.0).unwrap_or(head).clone();
             before = after.iter().map(earlier).collect();
         }
         (before != after && !after.is_empty()).then(|| Self {
@@ -138,7 +140,7 @@ pub(crate) async fn run(
     snapshot: &Snapshot,
 ) -> Result<Option<MonitoredBranches>, IngestError> {
     let MonitoredBranches { num_drops, deferred, .. } =
-        earlier.and_then(|it| it.monitored.clone()).unwrap_or_default();
+        earlier.and_then(|checkpoint| checkpoint.monitored.clone()).unwrap_or_default();
     let tips_over_limit =
         snapshot.over_limit.iter().take(MAX_TIPS_OVER_LIMIT).map(short_id).collect();
     let mut state =

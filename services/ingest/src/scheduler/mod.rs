@@ -386,7 +386,7 @@ impl Queue {
     /// pushes must not starve routine checks, so they get at least every fourth slot.
     fn pop_due(&mut self, now: Moment) -> Option<(Moment, String)> {
         let has_due =
-            |it: &BTreeSet<(Moment, String)>| it.first().is_some_and(|(due, _)| *due <= now);
+            |queue: &BTreeSet<(Moment, String)>| queue.first().is_some_and(|(due, _)| *due <= now);
         let has_routine = has_due(&self.routine);
         if has_due(&self.urgent) && (!has_routine || self.num_overtaking < MAX_OVERTAKING) {
             self.num_overtaking += usize::from(has_routine);

@@ -43,23 +43,31 @@ impl IngestHandle {
             .registrations
             .lock()
             .values()
-            .filter(|it| !it.removed && is_wanted(it))
+            .filter(|registration| !registration.removed && is_wanted(registration))
             .cloned()
             .collect()
     }
 
     /// Returns the errors of the connection's failing repositories, whichever process holds them.
     pub(crate) fn failures(&self, connection: &str) -> Vec<String> {
-        let names = self.matching_names(|it| it.connection == connection && !it.removed);
+        let names = self.matching_names(|registration| {
+            registration.connection == connection && !registration.removed
+        });
         let shown = names.iter().filter_map(|name| self.records.shown(name));
         shown.map(|progress| progress.failure).filter(|failure| !failure.is_empty()).collect()
     }
 
     /// Triggers an immediate check of the connection's repositories whose last step failed.
     pub(crate) async fn retry_failed(&self, connection: &str) {
-        for Registration { name, .. } in self.registered(|it| it.connection == connection) {
-            let has_failed =
-                self.shared.progress.borrow().get(&name).is_some_and(|it| !it.failure.is_empty());
+        for Registration { name, .. } in
+            self.registered(|registration| registration.connection == connection)
+        {
+            let has_failed = self
+                .shared
+                .progress
+                .borrow()
+                .get(&name)
+                .is_some_and(|progress| !progress.failure.is_empty());
             if has_failed
                 && self.kicks.send(CheckRequest { name, cause: None, discard: None }).await.is_err()
             {

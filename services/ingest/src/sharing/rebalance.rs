@@ -39,7 +39,8 @@ pub(super) async fn run(records: &ClusterRecords, ingest: &IngestHandle) {
         sleep(ROUND_EVERY).await;
         let phase = |name: &str| Some(ingest.progress().borrow().get(name)?.phase.clone());
         moved.retain(|name, _| phase(name).is_some_and(|phase| phase != Phase::Done.as_str()));
-        if moved.keys().any(|name| phase(name).is_some_and(|it| it != Phase::Failed.as_str())) {
+        if moved.keys().any(|name| phase(name).is_some_and(|phase| phase != Phase::Failed.as_str()))
+        {
             continue; // They are still being cloned.
         }
         if !moved.is_empty() {
@@ -74,12 +75,18 @@ async fn run_round(
         return Ok(Moves::new());
     }
     let mut movable = ingest.registered(|_| true);
-    movable.retain(|it| records.shown(&it.name).is_some_and(|it| it.phase == Phase::Done.as_str()));
+    movable.retain(|registration| {
+        records
+            .shown(&registration.name)
+            .is_some_and(|progress| progress.phase == Phase::Done.as_str())
+    });
     let holders = Lock::holders(records.cluster(), CLAIMS).await?;
     let taker = records.holder().to_owned();
     let moves = try_blocking(move || {
-        let reachable = movable.into_iter().filter(|it| is_reachable(&it.source));
-        let names = choose(&taker, share, &holders, reachable.map(|it| it.name));
+        let reachable =
+            movable.into_iter().filter(|registration| is_reachable(&registration.source));
+        let names =
+            choose(&taker, share, &holders, reachable.map(|registration| registration.name));
         let moves = names.iter().filter_map(|name| holders.get_key_value(name));
         Ok::<Moves, IngestError>(moves.map(|(name, from)| (name.clone(), from.clone())).collect())
     })
@@ -92,7 +99,9 @@ async fn run_round(
 /// Returns false for a local path that is missing or empty on this machine. Blocking.
 fn is_reachable(source: &str) -> bool {
     match SourceLocation::parse(source) {
-        Ok(SourceLocation::Local(path)) => path.read_dir().is_ok_and(|mut it| it.next().is_some()),
+        Ok(SourceLocation::Local(path)) => {
+            path.read_dir().is_ok_and(|mut entries| entries.next().is_some())
+        }
         Ok(SourceLocation::Remote(url)) if url.scheme == gix::url::Scheme::File => {
             std::path::Path::new(&url.path.to_string()).exists()
         }
@@ -133,13 +142,17 @@ async fn transfer(
         at_ms: now_ms(),
     });
     let requests: Vec<_> = requests.collect();
-    let is_open = |it: &&IngestRequest| it.taker != records.holder() || !ingest.holds(&it.name);
+    let is_open = |request: &&IngestRequest| {
+        request.taker != records.holder() || !ingest.holds(&request.name)
+    };
     let sent = async {
         for request in &requests {
             tracing::info!(repo = request.name, to = request.taker, "moving a repository");
             records.send(request).await?;
         }
-        for _ in (0..CLAIM_ATTEMPTS).take_while(|_| requests.iter().any(|it| is_open(&it))) {
+        for _ in
+            (0..CLAIM_ATTEMPTS).take_while(|_| requests.iter().any(|request| is_open(&request)))
+        {
             sleep(CLAIM_EVERY).await;
             for request in requests.iter().filter(is_open) {
                 ingest.kick(&request.name, None);
@@ -181,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_round_moves_only_a_few() {
+    fn moves_per_round_are_limited() {
         assert_eq!(taken_from(&"a".repeat(90), 45).len(), MOVES_PER_ROUND);
     }
 }

@@ -188,8 +188,8 @@ impl Emission<'_> {
         let complete = self.known.complete.as_ref().map(|(state, _)| state);
         let times = &self.snapshot.committed_at_ms;
         // After a filter change or a purge, use the time of the newest commit, as an import does.
-        let withheld = |it: &RepositoryState| (it.limits.filters, it.limits.purged_at_ms);
-        let moved_from = complete.filter(|it| withheld(it) == withheld(target));
+        let withheld = |state: &RepositoryState| (state.limits.filters, state.limits.purged_at_ms);
+        let moved_from = complete.filter(|state| withheld(state) == withheld(target));
         let now_ms = now_ms();
         let mut old_spreads = self.known.spreads();
         old_spreads.remove(&target.spread);

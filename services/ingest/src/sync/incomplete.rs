@@ -52,7 +52,7 @@ mod tests {
     use gix::ObjectId;
 
     #[test]
-    fn a_partial_clone_is_told_from_a_damaged_one() {
+    fn partial_clone_is_distinguished_from_a_corrupt_repository() {
         let folder = tempfile::tempdir().unwrap();
         let mut files = UnreadableFiles::default();
         let open = || gix::open(folder.path()).unwrap();

@@ -199,7 +199,7 @@ impl Worker {
             return removal.instrument(span).await;
         }
         config.filter.require_ready().map_err(IngestError::Filter)?;
-        self.last_sync.take_if(|it| it.state.limits.filters != config.filter.stamp());
+        self.last_sync.take_if(|last| last.state.limits.filters != config.filter.stamp());
         if self.is_unchanged(deps, control).await? {
             return Ok(SyncReport::new(Outcome::UpToDate, VersionToken::new(deps.generation)));
         }

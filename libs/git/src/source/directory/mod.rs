@@ -1,4 +1,4 @@
-//! Makes plain directories look like git repositories to the rest of ingest. A scan writes trees,
+//! Makes plain directories look like git repositories to this crate's callers. A scan writes trees,
 //! but no blobs, to a small bare repository in the data directory. File contents are read from the
 //! directory itself.
 //!

@@ -73,7 +73,7 @@ impl IndexState<'_> {
             && query
                 .atoms()
                 .iter()
-                .any(|(atom, _)| matches!(atom, Atom::Branch(it) if !it.is_head()));
+                .any(|(atom, _)| matches!(atom, Atom::Branch(branch) if !branch.is_head()));
         let notes = [
             disabled.map(|names| format!("History is not indexed for {names}. To index it, run `ax repos add SOURCE --history all`.")),
             failed.map(|names| format!("History is not available for {names}. `ax repos show` gives the reason.")),
@@ -96,7 +96,7 @@ impl IndexState<'_> {
         };
         let (registrations, reports) = (cluster.registrations.rows(), cluster.progress.rows());
         let not_started = HistoryProgress::default();
-        for registration in registrations.values().filter(|it| !it.removed) {
+        for registration in registrations.values().filter(|registration| !registration.removed) {
             let (name, depth) = (&registration.name, HistoryDepth(registration.history_depth));
             let report = if depth == HistoryDepth::OFF { None } else { reports.get(name) };
             let progress = report.and_then(|report| report.notes.as_ref()?.history.as_ref());

@@ -15,9 +15,10 @@ impl IndexState<'_> {
     /// The response is marked as partial only if no ingest is running. One repository among thousands that fails to update must not change the
     /// exit status of every search, or fire the alert for partial responses.
     pub(crate) fn add_stale_sources(&self, summary: &mut Summary, query: Option<&Query>) {
-        summary.stale =
-            self.stale_sources(|name| query.is_none_or(|it| it.expr.may_match_repository(name)));
-        let Some(down) = summary.stale.iter().find(|it| it.code == Code::IngestDown.as_str())
+        summary.stale = self
+            .stale_sources(|name| query.is_none_or(|query| query.expr.may_match_repository(name)));
+        let Some(down) =
+            summary.stale.iter().find(|source| source.code == Code::IngestDown.as_str())
         else {
             return;
         };

@@ -137,7 +137,7 @@ impl Run<'_> {
     async fn clean_quarantine(&mut self) -> Result<(), CodedError> {
         self.progress.begin("checking quarantined changes", 0);
         let (all, mut count) = (self.generations().await?, 0);
-        for shard in self.shards_in_reach(&all).into_iter().map(|it| it.store) {
+        for shard in self.shards_in_reach(&all).into_iter().map(|shard| shard.store) {
             let offsets: Vec<Offset> = shard.quarantined_offsets(usize::MAX).await?.0;
             for offset in offsets {
                 let change = shard.quarantined(offset).await?;

@@ -51,7 +51,7 @@ impl Target {
     /// withheld after a revert.
     pub fn learn(&mut self, path: &str, blob: &str) -> Result<(), CodedError> {
         if !self.is_final
-            && let Some((_, found)) = self.found.iter_mut().find(|it| is_within(path, it.0))
+            && let Some((_, found)) = self.found.iter_mut().find(|entry| is_within(path, entry.0))
         {
             found.insert(blob.to_owned());
             self.blobs.insert(blob.to_owned());
@@ -144,8 +144,8 @@ mod tests {
             let target = Target { start, ..for_path(path, None) };
             purged = PurgedContent { at_ms, ..target.add_to(purged).unwrap() };
         }
-        assert_eq!(Vec::from_iter(purged.paths.iter().map(|it| it.at_ms)), [10, 40, 30]);
-        assert_eq!(Vec::from_iter(purged.starts.iter().map(|it| it.at_ms)), [30, 40]);
+        assert_eq!(Vec::from_iter(purged.paths.iter().map(|path| path.at_ms)), [10, 40, 30]);
+        assert_eq!(Vec::from_iter(purged.starts.iter().map(|start| start.at_ms)), [30, 40]);
     }
 
     #[test]

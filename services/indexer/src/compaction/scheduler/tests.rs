@@ -85,7 +85,7 @@ async fn work_that_fails_is_backed_off_and_other_work_begins() {
 async fn a_shard_settles_once_it_has_been_quiet() {
     let (mut scheduler, config, _folder) = scheduler().await;
     scheduler.policy.expunge_percent = u64::MAX;
-    let pass_time = |it: &mut Scheduler| it.quiet.as_mut().unwrap().1 -= QUIET;
+    let pass_time = |scheduler: &mut Scheduler| scheduler.quiet.as_mut().unwrap().1 -= QUIET;
     let mut entries = vec![entry("a", 20 << 20), entry("b", 20 << 20)];
     scheduler.start_due(&manifest(entries.clone()));
     pass_time(&mut scheduler);

@@ -28,9 +28,9 @@ const RETRY_AFTER: Duration = Duration::from_secs(30);
 /// The commits that a step emits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scope {
-    /// Those of the latest push.
+    /// The commits of the latest push.
     Push,
-    /// Any that are waiting, at the priority of an import.
+    /// All pending commits, at the priority of an import.
     Backlog,
 }
 
@@ -77,7 +77,7 @@ impl HistoryIndex {
     /// Notes that a step has read the checkpoint, and may change it.
     pub fn note_checkpoint(&mut self, checkpoint: Option<&IngestCheckpoint>) {
         self.is_stale = true;
-        self.was_ever_indexed = checkpoint.is_some_and(|it| it.history.is_some());
+        self.was_ever_indexed = checkpoint.is_some_and(|checkpoint| checkpoint.history.is_some());
     }
 
     pub fn is_due(&self, registration: &Registration, scope: Scope) -> bool {

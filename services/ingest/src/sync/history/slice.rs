@@ -181,8 +181,9 @@ impl Backlog {
         // If a branch's ignore file has changed, treat it as renamed, so that its own commits are
         // emitted again. The default branch's file is part of the stamp instead.
         for (name, old) in before.iter_mut().skip(1) {
-            let ignore_files =
-                |id| reader.selection(id).ok().map(|it| it.ignore_file_ids().to_vec());
+            let ignore_files = |id| {
+                reader.selection(id).ok().map(|selection| selection.ignore_file_ids().to_vec())
+            };
             let moved = after.iter().find(|head| head.0 == *name && head.1 != *old);
             if moved.is_some_and(|(_, new)| ignore_files(*old) != ignore_files(*new)) {
                 name.push('~');
@@ -196,14 +197,16 @@ impl Backlog {
             .get_or_insert(earlier_since.or(oldest.map(|commit| commit.time)).unwrap_or(i64::MIN));
         let last =
             ObjectId::from_hex(pass.last_commit.as_bytes()).ok().map(|id| (pass.last_time, id));
-        commits.retain(|it| it.time >= since && last.is_none_or(|last| (it.time, it.id) < last));
+        commits.retain(|commit| {
+            commit.time >= since && last.is_none_or(|last| (commit.time, commit.id) < last)
+        });
         if !self.commits.is_empty() {
             let ids: HashSet<_> = commits.iter().map(|commit| commit.id).collect();
             self.slow.take_if(|slow| ids.contains(&slow.id));
             self.commits
                 .iter_mut()
                 .flatten()
-                .for_each(|older| older.retain(|it| !ids.contains(&it.id)));
+                .for_each(|older| older.retain(|commit| !ids.contains(&commit.id)));
         }
         Ok(commits)
     }
