@@ -57,6 +57,11 @@ const RENAMED_TARGETS: &[(&str, &str)] = &[
     ("ax_query_node_web", "ax_web"),
     ("ax_query_node_mcp", "ax_mcp"),
     ("ax_ingest_git", "ax_git"),
+    ("ax_search::shards", "ax_shard_cache::shards"),
+    ("ax_search::segment_cache", "ax_shard_cache::segment_cache"),
+    ("ax_search::scrub", "ax_shard_cache::scrub"),
+    ("ax_search::scip", "ax_navigation::scip"),
+    ("ax_search::root", "ax_search::search"),
 ];
 
 /// Repeats each directive for a module that has moved, so that filters such as
@@ -136,6 +141,7 @@ mod tests {
         let filter = filter("warn,ax_query_node_web=info,ax_query_node=debug,ax_mcp=info").unwrap();
         tracing::subscriber::with_default(tracing_subscriber::registry().with(filter), || {
             assert!(enabled!(target: "ax_auth::gate", Level::DEBUG));
+            assert!(enabled!(target: "ax_shard_cache::shards::refresh", Level::DEBUG));
             assert!(!enabled!(target: "ax_web", Level::DEBUG));
             assert!(!enabled!(target: "ax_mcp", Level::DEBUG));
             assert!(!enabled!(target: "ax_git", Level::INFO));

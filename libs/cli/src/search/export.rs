@@ -18,7 +18,7 @@ use futures::StreamExt;
 use serde::de::DeserializeOwned;
 use std::io::{self, IsTerminal, Write};
 
-/// The server's maximum number of lines for one file (docs/reference/api.md).
+/// The server's maximum number of lines for one file (docs/reference/api-routes.md).
 const MAX_LINES_PER_FILE: u32 = 100_000;
 
 /// The values of `--export`.

@@ -174,7 +174,7 @@ fn request<'a>(api: &'a Client, args: &SearchArgs, query: &str) -> Request<'a, (
         .query_opt("limit", args.limit)
         .query_opt("all", args.all.then_some(true))
         .query_opt("count", args.count.then_some(true))
-        // This is the server's maximum for one file (docs/reference/api.md).
+        // This is the server's maximum for one file (docs/reference/api-routes.md).
         .query_opt("lines", args.lines.or(args.all.then_some(100_000)))
         .query_opt("max_lines", args.max_lines)
         .query_opt("context", args.context)

@@ -219,12 +219,6 @@ impl Segment {
         self.sections.footer().text_bytes
     }
 
-    /// Returns the name and size in bytes of each section, in file order.
-    pub fn section_sizes(&self) -> Vec<(String, u64)> {
-        let sections = &self.sections.footer().sections;
-        sections.iter().map(|section| (section.name.clone(), section.num_bytes)).collect()
-    }
-
     /// Iterates over every document that has text, including dead documents.
     pub fn stored_texts(&self) -> impl Iterator<Item = StoredText<'_>> {
         let docs = &self.docs;
