@@ -98,7 +98,7 @@ lint-files: precheck deny ## Check formatting, scripts, licences, alerts and das
 	python3 tests/kubernetes/settings.py docs/reference/configuration.md helm/automatosx/values.schema.json
 	tools/helm_reference.py --check
 
-reference: ## Regenerate the CLI, HTTP API and Helm chart pages in docs/reference
+reference: ## Update the generated pages in docs/reference
 	@tests/servers/install.sh build
 	tools/helm_reference.py
 	AX_UPDATE_DOCS=1 tools/cargo.sh test --workspace --bin ax --test all reference_is_current

@@ -2,25 +2,13 @@
 
 use std::cmp::Reverse;
 
-use crate::{Candidate, FileId};
+use ax_syntax::RelatedLanguages;
 
-/// Groups of languages that use each other's definitions without bindings.
-const RELATED: &[&[&str]] = &[
-    &["C", "C++", "Cuda", "Objective-C", "Objective-C++"],
-    &["Objective-C", "Swift"],
-    &["JavaScript", "TypeScript", "TSX", "Vue", "Svelte", "Astro"],
-    &["Java", "Kotlin", "Scala", "Groovy", "Gradle Kotlin DSL"],
-    &["Python", "Cython", "Snakemake", "Jupyter Notebook"],
-    &["Elixir", "Erlang"],
-    &["SQL", "PLSQL", "PLpgSQL", "SQLPL", "TSQL"],
-    &["C#", "F#", "Visual Basic .NET"],
-    &["Shell", "Alpine Abuild", "Gentoo Ebuild", "Gentoo Eclass"],
-];
+use crate::{Candidate, FileId};
 
 /// Checks whether code in one language can refer to definitions in the other.
 pub fn are_related(language: &str, other: &str) -> bool {
-    language == other
-        || RELATED.iter().any(|group| group.contains(&language) && group.contains(&other))
+    RelatedLanguages::new(language).contains(other)
 }
 
 /// Removes the matches in languages that are unrelated to `language`, and sorts the others by

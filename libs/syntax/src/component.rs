@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use crate::{Language, grammar::Grammar};
+use crate::{Language, find_language, grammar::Grammar};
 
 const OPEN: &[u8] = b"<script";
 const CLOSE: &[u8] = b"</script";
@@ -13,9 +13,14 @@ const JSX_ATTRIBUTES: [&[u8]; 4] = [b"lang=\"tsx\"", b"lang='tsx'", b"lang=\"jsx
 pub(crate) fn grammar_for(language: &Language, text: &[u8]) -> Option<Grammar> {
     let has = |part: &[u8]| text.windows(part.len()).any(|window| window == part);
     if language.is_component() && JSX_ATTRIBUTES.into_iter().any(has) {
-        return Some(Grammar::Tsx);
+        return jsx_grammar();
     }
     language.grammar
+}
+
+/// Returns the grammar for components that declare JSX.
+pub(crate) fn jsx_grammar() -> Option<Grammar> {
+    find_language("TSX")?.grammar
 }
 
 /// Returns the text that the grammar of `language` should parse. For a component, everything
@@ -66,7 +71,7 @@ mod tests {
     fn names<'a>(path: &str, text: &'a str) -> Vec<&'a str> {
         let language = detect(path, text.as_bytes()).unwrap();
         let found = outline(language, text.as_bytes(), &Budget::default()).unwrap().unwrap();
-        found.definitions.iter().map(|one| &text[one.start..one.end]).collect()
+        found.definitions.iter().map(|symbol| &text[symbol.start..symbol.end]).collect()
     }
 
     #[test]

@@ -3,92 +3,45 @@
 use std::sync::OnceLock;
 
 use tree_sitter::Query;
-use tree_sitter_language::LanguageFn;
 
 use crate::Kind;
-use crate::parser::scanner_state::{PYTHON, RUBY, checked};
+use crate::language_row::{GrammarRules, Guard, Symbols};
+use crate::language_table::TABLE;
+use crate::rewrite::Rewriter;
 
-macro_rules! grammars {
-    ($($name:ident = $language:expr $(, $query:literal)?;)*) => {
-        /// A built-in grammar.
-        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        pub(crate) enum Grammar { $($name,)* }
+/// The cost of parsing and extraction. It was measured on unstripped C files, and is assumed to be
+/// the same for other languages.
+pub(crate) const NANOS_PER_BYTE: u64 = 130;
 
-        impl Grammar {
-            /// All grammars.
-            #[cfg(test)]
-            pub(crate) const ALL: &[Grammar] = &[$(Grammar::$name,)*];
-
-            fn unchecked(self) -> LanguageFn {
-                match self { $(Grammar::$name => $language,)* }
-            }
-
-            fn query(self) -> &'static str {
-                match self { $(Grammar::$name => concat!($(include_str!(concat!("../queries/", $query)))?),)* }
-            }
-
-            /// Returns the compiled grammar, compiling it on first use.
-            pub(crate) fn compiled(self) -> &'static Compiled {
-                match self {
-                    $(Grammar::$name => {
-                        static COMPILED: OnceLock<Compiled> = OnceLock::new();
-                        COMPILED.get_or_init(|| Compiled::new(self))
-                    })*
-                }
-            }
-        }
-    };
-}
-
-// tidy: table. One row per grammar: its parser and the file of its query, if it has one.
-grammars! {
-    Bash = tree_sitter_bash::LANGUAGE, "bash.scm";
-    C = tree_sitter_c::LANGUAGE;
-    CSharp = tree_sitter_c_sharp::LANGUAGE, "c_sharp.scm";
-    Cpp = tree_sitter_cpp::LANGUAGE;
-    Dart = tree_sitter_dart::LANGUAGE, "dart.scm";
-    Elixir = tree_sitter_elixir::LANGUAGE, "elixir.scm";
-    Erlang = tree_sitter_erlang::LANGUAGE, "erlang.scm";
-    Go = tree_sitter_go::LANGUAGE, "go.scm";
-    Hcl = tree_sitter_hcl::LANGUAGE, "hcl.scm";
-    Java = tree_sitter_java::LANGUAGE, "java.scm";
-    JavaScript = tree_sitter_javascript::LANGUAGE, "javascript.scm";
-    Kotlin = tree_sitter_kotlin_ng::LANGUAGE, "kotlin.scm";
-    Lua = tree_sitter_lua::LANGUAGE, "lua.scm";
-    Php = tree_sitter_php::LANGUAGE_PHP, "php.scm";
-    Proto = tree_sitter_proto::LANGUAGE, "proto.scm";
-    Python = tree_sitter_python::LANGUAGE, "python.scm";
-    R = tree_sitter_r::LANGUAGE, "r.scm";
-    Ruby = tree_sitter_ruby::LANGUAGE, "ruby.scm";
-    Rust = tree_sitter_rust::LANGUAGE, "rust.scm";
-    Scala = tree_sitter_scala::LANGUAGE, "scala.scm";
-    Starlark = tree_sitter_python::LANGUAGE, "starlark.scm";
-    Swift = tree_sitter_swift::LANGUAGE, "swift.scm";
-    Tsx = tree_sitter_typescript::LANGUAGE_TSX, "typescript.scm";
-    TypeScript = tree_sitter_typescript::LANGUAGE_TYPESCRIPT, "typescript.scm";
-    Zig = tree_sitter_zig::LANGUAGE, "zig.scm";
-}
+/// A built-in grammar, identified by the index of its row in the table of languages.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Grammar(usize);
 
 impl Grammar {
+    /// Returns the grammar of a row, if it has one.
+    pub(crate) fn in_row(index: usize) -> Option<Self> {
+        TABLE[index].grammar.is_some().then_some(Self(index))
+    }
+
+    pub(crate) fn rules(self) -> &'static GrammarRules {
+        TABLE[self.0].grammar.as_ref().expect("`in_row` checked that the row has a grammar")
+    }
+
     /// Returns the grammar for tree-sitter. Parse with it only through [`crate::parser`].
     pub(crate) fn language(self) -> tree_sitter::Language {
         crate::parser::stack_limit::install();
-        match self {
-            Grammar::Python | Grammar::Starlark => checked::<PYTHON>(self.unchecked()),
-            Grammar::Ruby => checked::<RUBY>(self.unchecked()),
-            _ => self.unchecked().into(),
+        let rules = self.rules();
+        match rules.guard {
+            Guard::Wrap(wrap) => wrap(rules.parser),
+            Guard::None | Guard::Mask(_) => rules.parser.into(),
         }
     }
 
-    /// Checks whether definitions come from [`c_family`](crate::c_family) instead of a query.
-    pub(crate) fn is_c_family(self) -> bool {
-        matches!(self, Grammar::C | Grammar::Cpp)
-    }
-
-    /// Returns the cost of parsing and extraction. It was measured on unstripped C files, and is
-    /// assumed to be the same for other languages.
-    pub(crate) fn nanos_per_byte(self) -> u64 {
-        130
+    /// Returns the grammar with its query, if it has one. The query is compiled on first use.
+    pub(crate) fn compiled(self) -> Option<&'static Compiled> {
+        static COMPILED: [OnceLock<Compiled>; TABLE.len()] = [const { OnceLock::new() }; _];
+        let Symbols::Query(query) = TABLE[self.0].symbols else { return None };
+        Some(COMPILED[self.0].get_or_init(|| Compiled::new(self, query)))
     }
 }
 
@@ -96,6 +49,7 @@ impl Grammar {
 #[derive(Debug)]
 pub(crate) struct Compiled {
     pub grammar: Grammar,
+    pub rewriter: Rewriter,
     pub query: Query,
     /// The role of each capture in the query, by capture index.
     pub roles: Vec<Role>,
@@ -135,11 +89,11 @@ pub(crate) enum Role {
 }
 
 impl Compiled {
-    fn new(grammar: Grammar) -> Self {
-        let query = Query::new(&grammar.language(), grammar.query())
+    fn new(grammar: Grammar, query: &str) -> Self {
+        let query = Query::new(&grammar.language(), query)
             .expect("built-in queries are valid; a test compiles each one");
         let roles = query.capture_names().iter().map(|name| role(name)).collect();
-        Self { grammar, query, roles }
+        Self { grammar, rewriter: Rewriter::new(grammar.rules().rewrites), query, roles }
     }
 }
 
@@ -170,8 +124,15 @@ mod tests {
 
     #[test]
     fn every_query_compiles() {
-        for grammar in Grammar::ALL.iter().filter(|grammar| !grammar.is_c_family()) {
-            assert!(grammar.compiled().query.pattern_count() > 0, "{grammar:?}");
+        for (index, row) in TABLE.iter().enumerate() {
+            let compiled = Grammar::in_row(index).and_then(Grammar::compiled);
+            let has_patterns = compiled.is_some_and(|compiled| compiled.query.pattern_count() > 0);
+            assert_eq!(
+                has_patterns,
+                matches!(row.symbols, Symbols::Query(_)),
+                "{:?}",
+                row.languages
+            );
         }
     }
 }

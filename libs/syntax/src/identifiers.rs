@@ -1,4 +1,4 @@
-//! Each language's rules for the characters of an identifier.
+//! Finds identifiers in a text, by the rules of its language.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -13,23 +13,25 @@ use regex::Regex;
 /// name, so that it equals the name of its [`Definition`](crate::Definition).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IdentifierRules {
-    /// Characters that count as letters.
-    letters: &'static str,
+    /// Characters that count as letters. Omit `$` if the language allows it in names but far more
+    /// often uses it for interpolation, as in Kotlin's `"v$version"`.
+    pub(crate) letters: &'static str,
     /// Characters that join the letters on both sides, except in the name of a `$variable`.
-    joiners: &'static str,
+    pub(crate) joiners: &'static str,
     /// Characters that may begin a name.
-    prefixes: &'static str,
+    pub(crate) prefixes: &'static str,
     /// Characters that may end a name, unless they begin an operator such as `!=`.
-    suffixes: &'static str,
+    pub(crate) suffixes: &'static str,
     /// Characters that enclose a name with any content.
-    quotes: &'static str,
+    pub(crate) quotes: &'static str,
     /// A prefix that allows a keyword as a name.
-    escape: Option<&'static str>,
+    pub(crate) escape: Option<&'static str>,
     /// Whether a name may begin with `_$`, although `$` is neither a letter nor a joiner.
-    has_generated_names: bool,
+    pub(crate) has_generated_names: bool,
 }
 
-const PLAIN: IdentifierRules = IdentifierRules {
+/// The rules that are common to all languages.
+pub(crate) const PLAIN: IdentifierRules = IdentifierRules {
     letters: "",
     joiners: "",
     prefixes: "",
@@ -40,36 +42,6 @@ const PLAIN: IdentifierRules = IdentifierRules {
 };
 
 impl IdentifierRules {
-    /// Returns the rules for a [`Language::name`](crate::Language::name). An unknown language gets
-    /// only the common rules.
-    pub fn for_language(name: &str) -> Self {
-        match name {
-            "JavaScript" | "TypeScript" | "TSX" | "Vue" | "Svelte" => {
-                Self { letters: "$", prefixes: "#", ..PLAIN }
-            }
-            "Java" | "C" | "C++" | "Cuda" | "Objective-C" | "Objective-C++" => {
-                Self { letters: "$", ..PLAIN }
-            }
-            // These languages and Groovy allow `$` in a name, but it far more often interpolates a
-            // name into a string, as in `"v$version"`.
-            "Dart" => Self { has_generated_names: true, ..PLAIN },
-            "Kotlin" | "Gradle Kotlin DSL" | "Scala" | "Swift" => Self { quotes: "`", ..PLAIN },
-            "Ruby" | "Elixir" | "Crystal" => Self { suffixes: "?!", ..PLAIN },
-            "Rust" => Self { escape: Some("r#"), ..PLAIN },
-            "R" => Self { letters: ".", quotes: "`", ..PLAIN },
-            "Erlang" => Self { joiners: "@", quotes: "'", ..PLAIN },
-            "Shell" | "Alpine Abuild" | "Gentoo Ebuild" | "Gentoo Eclass" | "HCL" | "CSS"
-            | "SCSS" | "Less" | "Nix" | "PowerShell" => Self { joiners: "-", ..PLAIN },
-            "Clojure" | "Common Lisp" | "Emacs Lisp" | "Racket" | "Scheme" => {
-                Self { letters: "-?!*", ..PLAIN }
-            }
-            "SQL" | "PLSQL" | "PLpgSQL" | "SQLPL" | "TSQL" => {
-                Self { joiners: "$#", quotes: "`\"", ..PLAIN }
-            }
-            _ => PLAIN,
-        }
-    }
-
     /// Returns the name that contains byte `at` or ends there, as when the cursor is just after it.
     pub fn name_at(&self, text: &[u8], at: usize) -> Option<Range<usize>> {
         let at = at.min(text.len());

@@ -1,15 +1,17 @@
-//! The `Language` type, the table of all languages, and lookup by name.
+//! The `Language` type, the list of all languages, and lookup by name.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::LazyLock;
 use std::time::Duration;
 
 use linguist::definitions;
 
-use crate::c_family;
-use crate::grammar::Grammar;
-use crate::languages::{GRAMMARS, MORE_NAMES, USUAL};
-use crate::scanners::{self, scanner_for};
+use crate::grammar::{self, Grammar};
+use crate::identifiers::{IdentifierRules, PLAIN};
+use crate::language_names::{MORE_NAMES, USUAL};
+use crate::language_row::{NameResolution, Scanner, Symbols};
+use crate::language_table::TABLE;
+use crate::{c_family, scanners};
 
 /// Dialects that linguist does not group with their language.
 const DIALECTS: [(&str, &str); 5] =
@@ -30,13 +32,26 @@ pub struct Language {
     pub interpreters: Vec<&'static str>,
     /// The parent language, which this one also matches as. For example, TSX belongs to TypeScript.
     pub group: Option<&'static str>,
+    /// How navigation resolves names.
+    pub name_resolution: NameResolution,
+    pub(crate) symbols: Symbols,
     pub(crate) grammar: Option<Grammar>,
 }
 
 impl Language {
     /// Checks whether [`outline`](crate::outline) can extract definitions for this language.
     pub fn has_definitions(&self) -> bool {
-        self.grammar.is_some() || scanner_for(self).is_some()
+        !matches!(self.symbols, Symbols::None)
+    }
+
+    /// Checks whether definitions come from a scanner in this crate instead of a grammar.
+    pub fn has_scanner(&self) -> bool {
+        matches!(self.symbols, Symbols::Scanner(_))
+    }
+
+    /// Checks whether the language has a grammar, which highlighting and structural search need.
+    pub fn has_grammar(&self) -> bool {
+        self.grammar.is_some()
     }
 
     /// Checks whether a search for `wanted` matches files in this language.
@@ -58,19 +73,19 @@ impl Language {
     /// Estimates the time that [`outline`](crate::outline) takes for `num_bytes` of text on one
     /// modern core. Returns zero if the language is not supported.
     pub fn outline_time(&self, num_bytes: usize) -> Duration {
-        if self.grammar.is_some_and(Grammar::is_c_family) {
-            return Duration::from_nanos(c_family::NANOS_PER_BYTE.saturating_mul(num_bytes as u64));
-        }
-        if scanner_for(self).is_some() {
-            return Duration::from_nanos(scanners::NANOS_PER_BYTE.saturating_mul(num_bytes as u64));
-        }
-        self.parsing_time(num_bytes)
+        let nanos = match self.symbols {
+            Symbols::None => 0,
+            Symbols::Query(_) => grammar::NANOS_PER_BYTE,
+            Symbols::Scanner(Scanner::CFamily) => c_family::NANOS_PER_BYTE,
+            Symbols::Scanner(Scanner::Perl | Scanner::Sql) => scanners::NANOS_PER_BYTE,
+        };
+        Duration::from_nanos(nanos.saturating_mul(num_bytes as u64))
     }
 
     /// Estimates the time to build a syntax tree, as [`highlight`](crate::highlight()) does, for
     /// `num_bytes` of text on one modern core. Returns zero if there is no grammar.
     pub fn parsing_time(&self, num_bytes: usize) -> Duration {
-        let nanos = self.grammar.map_or(0, |grammar| grammar.nanos_per_byte());
+        let nanos = self.grammar.map_or(0, |_| grammar::NANOS_PER_BYTE);
         Duration::from_nanos(nanos.saturating_mul(num_bytes as u64))
     }
 }
@@ -86,7 +101,6 @@ impl Eq for Language {}
 /// Returns all known languages, sorted by name: github-linguist's, plus a few more.
 pub fn languages() -> &'static [Language] {
     static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
-        let grammars: HashMap<&str, Grammar> = GRAMMARS.iter().copied().collect();
         let mut all = BTreeMap::new();
         for (name, known) in definitions::LANGUAGES.iter() {
             let extensions = known.extensions.iter().flatten();
@@ -98,22 +112,18 @@ pub fn languages() -> &'static [Language] {
                 file_names: texts(&known.filenames),
                 interpreters: texts(&known.interpreters),
                 group: known.group.as_deref().filter(|group| group != name),
-                ..empty(name)
+                ..from_table(name)
             };
             all.insert(name.as_str(), language);
         }
         for more in MORE_NAMES {
-            let language = all.entry(more.name).or_insert_with(|| empty(more.name));
+            let language = all.entry(more.name).or_insert_with(|| from_table(more.name));
             language.aliases.extend(more.aliases);
             language.extensions.extend(more.extensions.iter().map(|name| (*name).to_owned()));
             language.file_names.extend(more.file_names);
             language.interpreters.extend(more.interpreters);
         }
-        let with_grammar = |language: Language| Language {
-            grammar: grammars.get(language.name).copied(),
-            ..language
-        };
-        all.into_values().map(with_grammar).collect()
+        all.into_values().collect()
     });
     &ALL
 }
@@ -122,7 +132,9 @@ fn texts(names: &'static Option<Vec<String>>) -> Vec<&'static str> {
     names.iter().flatten().map(String::as_str).collect()
 }
 
-fn empty(name: &'static str) -> Language {
+/// Returns a language with the rules of its row, and without aliases or file names.
+fn from_table(name: &'static str) -> Language {
+    let row = find_row(name);
     Language {
         name,
         aliases: Vec::new(),
@@ -130,7 +142,57 @@ fn empty(name: &'static str) -> Language {
         file_names: Vec::new(),
         interpreters: Vec::new(),
         group: None,
-        grammar: None,
+        name_resolution: row.map_or(NameResolution::ByName, |(_, resolution)| resolution),
+        symbols: row.map_or(Symbols::None, |(index, _)| TABLE[index].symbols),
+        grammar: row.and_then(|(index, _)| Grammar::in_row(index)),
+    }
+}
+
+/// Returns the index of a language's row and its name resolution, without loading linguist's data.
+fn find_row(name: &str) -> Option<(usize, NameResolution)> {
+    TABLE.iter().enumerate().find_map(|(index, row)| {
+        let (_, resolution) = row.languages.iter().find(|(known, _)| *known == name)?;
+        Some((index, *resolution))
+    })
+}
+
+impl IdentifierRules {
+    /// Returns the rules for a [`Language::name`]. An unknown language gets only the common rules.
+    pub fn for_language(name: &str) -> Self {
+        find_row(name).map_or(PLAIN, |(index, _)| TABLE[index].identifiers)
+    }
+}
+
+/// Checks whether a namespace or package declaration can apply to the rest of a file.
+pub fn has_file_namespaces(language: &str) -> bool {
+    find_row(language).is_some_and(|(index, _)| TABLE[index].has_file_namespaces)
+}
+
+/// A language, and the languages whose definitions it uses without bindings. The relation is
+/// symmetric but not transitive: Swift and C are both related to Objective-C, but not to each other.
+#[derive(Debug, Clone, Copy)]
+pub struct RelatedLanguages<'a> {
+    language: &'a str,
+    family: &'static [&'static str],
+}
+
+impl<'a> RelatedLanguages<'a> {
+    /// Looks up the languages that are related to a [`Language::name`].
+    pub fn new(language: &'a str) -> Self {
+        static FAMILIES: LazyLock<HashMap<&str, Vec<&str>>> = LazyLock::new(|| {
+            let mut families = HashMap::<_, BTreeSet<_>>::new();
+            for row in TABLE {
+                row.family()
+                    .for_each(|name| families.entry(name).or_default().extend(row.family()));
+            }
+            families.into_iter().map(|(name, family)| (name, Vec::from_iter(family))).collect()
+        });
+        Self { language, family: FAMILIES.get(language).map_or(&[], Vec::as_slice) }
+    }
+
+    /// Checks whether `other` is the language itself or a related language.
+    pub fn contains(&self, other: &str) -> bool {
+        self.language == other || self.family.contains(&other)
     }
 }
 
@@ -155,7 +217,8 @@ pub(crate) fn index<N: AsRef<str> + 'static>(
 
 /// Returns the languages that use `extension`, which must be lower case and have no dot.
 pub(crate) fn by_extension(extension: &str) -> &'static [&'static Language] {
-    static INDEX: LazyLock<Index> = LazyLock::new(|| index(|one| one.extensions.as_slice()));
+    static INDEX: LazyLock<Index> =
+        LazyLock::new(|| index(|language| language.extensions.as_slice()));
     INDEX.get(extension).map_or(&[], Vec::as_slice)
 }
 
@@ -163,11 +226,11 @@ pub(crate) fn by_extension(extension: &str) -> &'static [&'static Language] {
 pub(crate) fn usual(extension: &str) -> Option<&'static Language> {
     let having = by_extension(extension);
     let named = USUAL.iter().find(|(known, _)| *known == extension);
-    let named = named.and_then(|(_, name)| having.iter().find(|one| one.name == *name));
+    let named = named.and_then(|(_, name)| having.iter().find(|language| language.name == *name));
     let is_first =
-        |one: &&&Language| one.extensions.first().is_some_and(|first| first == extension);
+        |language: &&&Language| language.extensions.first().is_some_and(|first| first == extension);
     named
-        .or_else(|| having.iter().find(|one| one.grammar.is_some()))
+        .or_else(|| having.iter().find(|language| language.grammar.is_some()))
         .or_else(|| having.iter().find(is_first))
         .or_else(|| having.first())
         .copied()

@@ -10,10 +10,14 @@
 //! - [`subwords`] splits identifiers into words.
 //! - [`quarantine`] keeps a text that crashed a parser from being parsed again.
 //! - [`secrets`] recognises credentials.
+//!
+//! To add a language, follow the steps in `language_table.rs`.
 
+mod budget;
 mod c_family;
 mod comments_and_strings;
 mod component;
+mod definition;
 mod detect;
 mod extract;
 mod grammar;
@@ -21,7 +25,9 @@ mod highlight;
 mod identifiers;
 mod kind;
 mod language;
-mod languages;
+mod language_names;
+mod language_row;
+mod language_table;
 mod matches;
 mod nest;
 pub mod notebook;
@@ -30,7 +36,6 @@ mod parser;
 pub mod quarantine;
 mod recovery;
 mod rewrite;
-mod rules;
 mod scanners;
 pub mod secrets;
 mod structural;
@@ -38,14 +43,17 @@ mod subwords;
 mod syntax_tree;
 mod thread_timer;
 
+pub use budget::{Budget, OutlineError};
+pub use definition::{Definition, Outline};
 pub use detect::detect;
-pub use extract::{Budget, Definition, Outline, OutlineError, outline};
+pub use extract::outline;
 pub use highlight::{Token, TokenKind, highlight};
 pub use identifiers::IdentifierRules;
 pub use kind::Kind;
-pub use language::{Language, find_language, languages};
+pub use language::{Language, RelatedLanguages, find_language, has_file_namespaces, languages};
+pub use language_row::NameResolution;
+pub use language_table::RULES_VERSION;
 pub use outline_rows::{OutlineRow, outline_rows};
-pub use rules::RULES_VERSION;
 pub use structural::{Edit, PatternReading, StructuralPattern};
 pub use subwords::{Subword, starts_subword, subwords};
 pub use syntax_tree::syntax_tree;

@@ -2,34 +2,13 @@
 //! name of a definition, so offsets and names still refer to the file.
 
 use std::borrow::Cow;
-use std::sync::LazyLock;
 
 use regex::bytes::Regex;
 
-use crate::grammar::Grammar;
-
-/// Returns the text to parse with `grammar`.
-pub(crate) fn rewrite(grammar: Grammar, mut text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
-    static KOTLIN: LazyLock<Vec<(Regex, u8)>> = LazyLock::new(|| compile(KOTLIN_RULES));
-    static C_SHARP: LazyLock<Vec<(Regex, u8)>> = LazyLock::new(|| compile(C_SHARP_RULES));
-    let rules = match grammar {
-        Grammar::Kotlin => &*KOTLIN,
-        Grammar::CSharp => &*C_SHARP,
-        _ => return text,
-    };
-    for (pattern, byte) in rules {
-        let groups = pattern.captures_iter(&text).filter_map(|found| found.get(1));
-        for range in groups.map(|group| group.range()).collect::<Vec<_>>() {
-            text.to_mut()[range].fill(*byte);
-        }
-    }
-    text
-}
-
 /// Patterns, each with the byte that fills its first group.
-type Rules = &'static [(&'static str, u8)];
+pub(crate) type Rules = &'static [(&'static str, u8)];
 
-const KOTLIN_RULES: Rules = &[
+pub(crate) const KOTLIN: Rules = &[
     // The last member of a body needs a separator, even in `class Box { val size = 1 }`.
     (r"\b(?:class|interface|object)\b[^\n{}]*\{[^\n]*[^\s{;,]( )\}[ \t]*(?://[^\n]*)?\r?$", b';'),
     // A primary constructor is not always recognised on the line after its class.
@@ -39,12 +18,30 @@ const KOTLIN_RULES: Rules = &[
     (r#"^((?:@[\w.]+(?:\([^()"\n]*\))? )+)(?:\w+ )?annotation class\b"#, b' '),
 ];
 
-const C_SHARP_RULES: Rules = &[
+pub(crate) const C_SHARP: Rules = &[
     // The grammar allows conditionals only around whole declarations and statements.
     (r"^[ \t]*(#[ \t]*(?:if|elif|else|endif)\b[^\r\n/]*)", b' '),
 ];
 
-fn compile(rules: Rules) -> Vec<(Regex, u8)> {
-    let regex = |pattern| Regex::new(&format!("(?m-u){pattern}")).expect("the patterns are valid");
-    rules.iter().map(|(pattern, byte)| (regex(pattern), *byte)).collect()
+/// Compiled [`Rules`].
+#[derive(Debug)]
+pub(crate) struct Rewriter(Vec<(Regex, u8)>);
+
+impl Rewriter {
+    pub(crate) fn new(rules: Rules) -> Self {
+        let regex =
+            |pattern| Regex::new(&format!("(?m-u){pattern}")).expect("the patterns are valid");
+        Self(rules.iter().map(|(pattern, byte)| (regex(pattern), *byte)).collect())
+    }
+
+    /// Returns the text to parse.
+    pub(crate) fn apply<'a>(&self, mut text: Cow<'a, [u8]>) -> Cow<'a, [u8]> {
+        for (pattern, byte) in &self.0 {
+            let groups = pattern.captures_iter(&text).filter_map(|found| found.get(1));
+            for range in groups.map(|group| group.range()).collect::<Vec<_>>() {
+                text.to_mut()[range].fill(*byte);
+            }
+        }
+        text
+    }
 }

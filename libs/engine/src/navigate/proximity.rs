@@ -1,5 +1,6 @@
 //! Scores how close a definition or reference is to the position where the lookup started.
 
+use ax_syntax::RelatedLanguages;
 use rustc_hash::FxHashSet;
 
 /// The position where a lookup starts. If `path` is empty, all results are equally close.
@@ -43,7 +44,7 @@ pub struct Nearby<'a> {
 /// |---|---|
 /// | `scope` | innermost enclosing scope, outer scopes, top level, rest of the file, other files |
 /// | `import` | imports match a longer suffix of the path: `net/sock` beats `sock` |
-/// | `family` | same language family, such as C and C++ |
+/// | `family` | same or related language, such as C and C++ |
 /// | `repo` | same repository |
 /// | `path` | fewer directories between the two files |
 /// | `branch` | on the origin's branch |
@@ -63,6 +64,7 @@ pub struct Distance {
 /// Scores many definitions or references by their distance from one origin.
 pub(super) struct ProximityScorer<'o> {
     origin: &'o Origin,
+    related: RelatedLanguages<'o>,
     /// All components of the origin's imports, used to rule out most files quickly.
     imported: FxHashSet<&'o str>,
 }
@@ -70,7 +72,7 @@ pub(super) struct ProximityScorer<'o> {
 impl<'o> ProximityScorer<'o> {
     pub(super) fn new(origin: &'o Origin) -> Self {
         let imported = origin.imports.iter().flat_map(|import| import.split('/')).collect();
-        Self { origin, imported }
+        Self { origin, related: RelatedLanguages::new(&origin.language), imported }
     }
 
     pub(super) fn origin(&self) -> &'o Origin {
@@ -84,7 +86,7 @@ impl<'o> ProximityScorer<'o> {
 
     /// Returns the same result as [`Origin::distance`], but faster.
     pub(super) fn distance(&self, to: &Nearby<'_>) -> Distance {
-        self.origin.measure(to, |name| self.imported.contains(name))
+        self.origin.measure(to, self.related, |name| self.imported.contains(name))
     }
 }
 
@@ -94,11 +96,16 @@ const OTHER_FILE: u8 = u8::MAX;
 impl Origin {
     /// Returns the distance from this origin to `to`.
     pub fn distance(&self, to: &Nearby<'_>) -> Distance {
-        self.measure(to, |_| true)
+        self.measure(to, RelatedLanguages::new(&self.language), |_| true)
     }
 
     /// Implements [`Self::distance`]. `may_hold` may return false for names that are in no import.
-    fn measure(&self, to: &Nearby<'_>, may_hold: impl Fn(&str) -> bool) -> Distance {
+    fn measure(
+        &self,
+        to: &Nearby<'_>,
+        related: RelatedLanguages<'_>,
+        may_hold: impl Fn(&str) -> bool,
+    ) -> Distance {
         if self.path.is_empty() {
             return Distance::default();
         }
@@ -107,7 +114,7 @@ impl Origin {
         Distance {
             scope: if same_file { self.scopes_between(to.container) } else { OTHER_FILE },
             import: if same_file { 0 } else { u8::MAX - self.imported(to, may_hold) },
-            family: family(&self.language) != family(to.language),
+            family: !related.contains(to.language),
             repo: !same_repo,
             path: if same_repo { folders_between(&self.path, to.path) } else { 0 },
             branch: !to.on_branch,
@@ -164,23 +171,6 @@ fn folders_between(from: &str, to: &str) -> u32 {
     u32::try_from(folders(from) + folders(to) - 2 * common).unwrap_or(u32::MAX)
 }
 
-/// Returns the main language of a family whose members can refer to each other's symbols.
-/// Results outside the origin's family sort last, and the navigator stops at the first of them, so
-/// this list must follow `ax_resolve::are_related`.
-pub(super) fn family(language: &str) -> &str {
-    match language {
-        "C++" | "Objective-C" | "Objective-C++" | "Cuda" | "CUDA" => "C",
-        "TypeScript" | "TSX" | "Vue" | "Svelte" | "Astro" => "JavaScript",
-        "Kotlin" | "Scala" | "Groovy" | "Gradle Kotlin DSL" => "Java",
-        "Cython" | "Snakemake" | "Jupyter Notebook" => "Python",
-        "Erlang" => "Elixir",
-        "F#" | "Visual Basic .NET" => "C#",
-        "Alpine Abuild" | "Gentoo Ebuild" | "Gentoo Eclass" => "Shell",
-        "PLSQL" | "PLpgSQL" | "SQLPL" | "TSQL" => "SQL",
-        other => other,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -204,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn the_nearest_come_first() {
+    fn results_are_ordered_by_scope_import_language_and_path() {
         let here = "acme/api";
         let in_order = [
             at(here, "src/net/sock.rs", Some("send")),
@@ -242,8 +232,28 @@ mod tests {
         check("lib/util", "web/other.ts", "TypeScript", 0);
     }
 
+    /// A shard returns only its nearest results, so unrelated files must not displace related ones.
     #[test]
-    fn what_is_on_the_branch_comes_first_among_equals() {
+    fn related_languages_rank_before_nearer_unrelated_files() {
+        for (from, to, is_related) in [
+            ("Swift", "Objective-C", true),
+            ("Objective-C", "Swift", true),
+            ("C", "Objective-C", true),
+            ("Groovy", "Kotlin", true),
+            ("TSQL", "SQL", true),
+            ("Fortran", "Fortran", true),
+            ("Swift", "C", false),
+        ] {
+            let origin = Origin { language: from.into(), ..origin() };
+            let scorer = ProximityScorer::new(&origin);
+            let far = scorer.distance(&Nearby { language: to, ..at("acme/kit", "cart", None) });
+            let python = scorer.distance(&at("acme/api", "src/net/cart.py", None));
+            assert_eq!(far < python, is_related, "from {from} to {to}");
+        }
+    }
+
+    #[test]
+    fn origin_branch_breaks_ties() {
         let other = Nearby { on_branch: false, ..at("acme/api", "src/a.rs", None) };
         assert!(origin().distance(&at("acme/api", "src/a.rs", None)) < origin().distance(&other));
     }

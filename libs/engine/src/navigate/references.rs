@@ -4,7 +4,7 @@ use super::{
     Distance, MAX_NAME_BYTES, Origin, facts, is_allowed, is_on,
     lazy_sort::LazySorted,
     position::{self, LineAt},
-    proximity::{ProximityScorer, family},
+    proximity::ProximityScorer,
 };
 use crate::{
     Result, Segment, Snapshot, Stop,
@@ -15,7 +15,7 @@ use crate::{
     snapshot::LiveSegment,
 };
 use ax_query::grams::{GramLimits, plan};
-use ax_syntax::IdentifierRules;
+use ax_syntax::{IdentifierRules, RelatedLanguages};
 use memchr::memmem;
 use regex_syntax::hir::Hir;
 use std::ops::Range;
@@ -212,11 +212,11 @@ fn add_candidates<'a>(
     found: &mut Vec<Candidate<'a>>,
 ) {
     let language = query.language.map(languages::canonical);
+    let wanted = language.as_deref().map(RelatedLanguages::new);
     let mut is_on = is_on(part, scorer);
     let mut add = |doc: u32, blocks: Option<Range<usize>>| {
         let facts = facts(part, doc);
-        let is_wanted = |wanted: &String| family(wanted) == family(facts.language);
-        if !part.live.has(doc) || !language.as_ref().is_none_or(is_wanted) {
+        if !part.live.has(doc) || wanted.is_some_and(|wanted| !wanted.contains(facts.language)) {
             return;
         }
         let distance = scorer.distance(&facts.nearby(None, is_on(doc)));

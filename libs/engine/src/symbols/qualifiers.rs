@@ -8,12 +8,9 @@
 use super::DefinitionLocation;
 use crate::{Result, Segment};
 use ax_query::QualifiedName;
-use ax_syntax::Kind;
+use ax_syntax::{Kind, has_file_namespaces};
 use rustc_hash::FxHashMap;
 use std::collections::hash_map::Entry;
-
-/// Languages in which a namespace or package declaration can apply to the rest of the file.
-const FILE_SCOPED: [&str; 7] = ["PHP", "C#", "Java", "Kotlin", "Scala", "Go", "Perl"];
 
 /// Checks definitions against one qualified name, on one thread.
 pub(crate) struct QualifierChecker {
@@ -105,7 +102,7 @@ impl QualifierChecker {
         else {
             return Ok(false);
         };
-        if FILE_SCOPED.contains(&strings.language(segment.docs.language(place.doc))) {
+        if has_file_namespaces(strings.language(segment.docs.language(place.doc))) {
             return Ok(true);
         }
         let end = segment.marks.of(place.doc)?.and_then(|marks| marks.definition_end(module.start));

@@ -17,7 +17,7 @@ mod tree;
 
 use std::time::Duration;
 
-use ax_syntax::{Budget, Language, find_language, quarantine, syntax_tree};
+use ax_syntax::{Budget, Language, NameResolution, find_language, quarantine, syntax_tree};
 
 use crate::model::{Dialect, Model};
 pub(crate) use bodies::Bodies;
@@ -70,14 +70,16 @@ fn parse_and_lower(
 }
 
 fn rules(language: &Language, text: &str) -> (Dialect, Lower) {
-    match language.name {
-        "C" if !c::has_cpp_syntax(text) => (Dialect::C, c::lower),
-        "C" | "C++" | "Cuda" => (Dialect::Cpp, c::lower),
-        "Go" => (Dialect::Go, go::lower),
-        "Java" => (Dialect::Java, java::lower),
-        "Python" => (Dialect::Python, python::lower),
-        "Rust" => (Dialect::Rust, rust::lower),
-        "JavaScript" | "TypeScript" | "TSX" | "Vue" | "Svelte" => (Dialect::Script, script::lower),
-        _ => (Dialect::Other, other::lower),
+    match language.name_resolution {
+        NameResolution::C if !c::has_cpp_syntax(text) => (Dialect::C, c::lower),
+        NameResolution::C | NameResolution::Cpp => (Dialect::Cpp, c::lower),
+        NameResolution::Go => (Dialect::Go, go::lower),
+        NameResolution::Java => (Dialect::Java, java::lower),
+        NameResolution::Python => (Dialect::Python, python::lower),
+        NameResolution::Rust => (Dialect::Rust, rust::lower),
+        NameResolution::Script => (Dialect::Script, script::lower),
+        NameResolution::ByName | NameResolution::Scopes | NameResolution::DeclaredTypes => {
+            (Dialect::Other, other::lower)
+        }
     }
 }

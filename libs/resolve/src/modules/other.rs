@@ -5,6 +5,8 @@
 
 use std::rc::Rc;
 
+use ax_syntax::NameResolution;
+
 use crate::{
     eval::{Bound, File, Meaning, Query, Symbol, Value},
     model::{Expr, ExprId, Kind, Reference},
@@ -14,8 +16,6 @@ use crate::{
 
 /// Number of bytes at the start of a file that are searched for its package and its imports.
 const HEADER_BYTES: usize = 16 << 10;
-/// The languages in which a capitalised qualifier is usually the name of a type.
-const WITH_CAPITALISED_TYPES: &str = "C# Dart Kotlin PHP Ruby Scala Swift";
 /// A Scala import can be relative, unless it starts with one of these names.
 const SCALA_ROOTS: &str = "com io java javax net org scala";
 /// Common classes of .NET, which are not mistaken for inherited properties.
@@ -101,7 +101,7 @@ impl Session<'_> {
         let is_type = name.len() > 1 && name != "Self" && name.starts_with(char::is_uppercase);
         let aliases = [format!("as {name}"), format!("=> {name}"), format!("using {name} =")];
         is_type
-            && is_in(WITH_CAPITALISED_TYPES, file.language.name)
+            && file.language.name_resolution == NameResolution::DeclaredTypes
             && !may_be_inherited_property(file, qualifier)
             && !aliases.iter().any(|alias| header(file).contains(alias))
             && self.candidates(name, None, &file.id, file).is_empty()

@@ -1,7 +1,7 @@
 use std::collections::HashMap;
 
 use super::*;
-use crate::languages::USUAL;
+use crate::language_names::USUAL;
 use crate::{find_language, languages};
 
 fn check(path: &str, head: &str, expected: Option<&str>) {
@@ -104,7 +104,7 @@ fn no_name_stands_for_two_languages() {
 }
 
 #[test]
-fn every_own_name_finds_its_language() {
+fn every_name_and_alias_finds_its_language() {
     for language in languages() {
         assert_eq!(find_language(language.name), Some(language));
         for alias in &language.aliases {
@@ -116,7 +116,7 @@ fn every_own_name_finds_its_language() {
 }
 
 #[test]
-fn an_extension_usually_stands_for_one_that_has_it() {
+fn shared_extensions_select_their_default_language() {
     for (extension, name) in USUAL {
         let found = usual(extension).map(|language| language.name);
         assert_eq!(found, Some(*name), "{extension}");

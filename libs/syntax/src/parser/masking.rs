@@ -1,27 +1,21 @@
 //! Finds the bytes that would crash or hang an external scanner. The parser reads [`MASK`] in their
 //! place. Such bytes also occur in ordinary strings and comments, so the text is not rejected.
+//! Each guard returns ascending offsets.
 
-use crate::grammar::Grammar;
+use std::ops::Range;
 
 pub(super) const MASK: &[u8] = b"_";
 
-/// Returns the ascending offsets to mask. `input` yields the offset and value of each parsed byte.
-pub(super) fn offsets(
-    grammar: Grammar,
-    input: impl DoubleEndedIterator<Item = (usize, u8)>,
-) -> Vec<usize> {
-    match grammar {
-        Grammar::Bash => non_ascii_in_brace_ranges(input),
-        Grammar::Kotlin => unfinished_annotations(input),
-        _ => Vec::new(),
-    }
+/// Returns the offset and value of each byte in the ascending `ranges`.
+fn bytes(text: &[u8], ranges: &[Range<usize>]) -> impl DoubleEndedIterator<Item = (usize, u8)> {
+    ranges.iter().cloned().flatten().filter_map(|at| Some((at, *text.get(at)?)))
 }
 
 /// To recognise `{1..9}`, Bash's scanner passes code points to `isdigit`, whose table has only 256
 /// entries.
-fn non_ascii_in_brace_ranges(input: impl Iterator<Item = (usize, u8)>) -> Vec<usize> {
+pub(crate) fn non_ascii_in_brace_ranges(text: &[u8], ranges: &[Range<usize>]) -> Vec<usize> {
     let (mut found, mut is_in_range) = (Vec::new(), false);
-    for (at, byte) in input {
+    for (at, byte) in bytes(text, ranges) {
         match byte {
             b'0'..=b'9' | b'.' => {}
             0x80.. if is_in_range => found.push(at),
@@ -33,10 +27,10 @@ fn non_ascii_in_brace_ranges(input: impl Iterator<Item = (usize, u8)>) -> Vec<us
 
 /// Kotlin's scanner skips an annotation up to a line break, or up to a space outside parentheses.
 /// It never returns if the input ends first.
-fn unfinished_annotations(input: impl DoubleEndedIterator<Item = (usize, u8)>) -> Vec<usize> {
+pub(crate) fn unfinished_annotations(text: &[u8], ranges: &[Range<usize>]) -> Vec<usize> {
     // Whether the scanner would reach the end from here, outside and inside parentheses.
     let (mut found, mut from_outside, mut from_inside) = (Vec::new(), true, true);
-    for (at, byte) in input.rev() {
+    for (at, byte) in bytes(text, ranges).rev() {
         match byte {
             b'\n' => break,
             b'(' => from_outside = from_inside,

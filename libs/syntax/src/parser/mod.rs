@@ -1,6 +1,6 @@
 //! Runs tree-sitter's parser within a time limit, and guards against the known defects of grammars.
 
-mod masking;
+pub(crate) mod masking;
 pub(crate) mod scanner_state;
 pub(crate) mod stack_limit;
 
@@ -11,6 +11,7 @@ use tree_sitter::{ParseOptions, Parser, Point, Tree};
 
 use crate::OutlineError;
 use crate::grammar::Grammar;
+use crate::language_row::Guard;
 use crate::thread_timer::ThreadTimer;
 use scanner_state::HAS_OVERFLOWED;
 use stack_limit::StackLimit;
@@ -47,10 +48,11 @@ pub(crate) fn parse_until(
     parts: &[Range<usize>],
     is_due: &dyn Fn() -> bool,
 ) -> Result<Tree, OutlineError> {
-    let whole = parts.is_empty().then_some(0..text.len());
-    let ranges = parts.iter().cloned().chain(whole);
-    let masked =
-        masking::offsets(grammar, ranges.flatten().filter_map(|at| Some((at, *text.get(at)?))));
+    let masked = match grammar.rules().guard {
+        Guard::Mask(find) if parts.is_empty() => find(text, std::slice::from_ref(&(0..text.len()))),
+        Guard::Mask(find) => find(text, parts),
+        Guard::None | Guard::Wrap(_) => Vec::new(),
+    };
     let read = |at: usize| match masked.get(masked.partition_point(|masked| *masked < at)) {
         Some(&next) if next == at => masking::MASK,
         Some(&next) => &text[at..next],

@@ -1,26 +1,14 @@
 //! Finds definitions in linear time, for languages whose grammars would take too long to build.
 
-mod perl;
+pub(crate) mod perl;
 mod perl_tokens;
-mod sql;
+pub(crate) mod sql;
 mod sql_tokens;
 
 use std::ops::Range;
 
-use crate::Language;
-use crate::matches::Matches;
-
 /// The approximate cost of scanning.
 pub(crate) const NANOS_PER_BYTE: u64 = 10;
-
-/// Returns the function that scans texts in `language`, if it has one.
-pub(crate) fn scanner_for(language: &Language) -> Option<fn(&[u8]) -> Matches> {
-    match language.name {
-        "Perl" => Some(perl::scan),
-        "SQL" | "PLSQL" | "PLpgSQL" | "SQLPL" | "TSQL" => Some(sql::scan),
-        _ => None,
-    }
-}
 
 /// A token other than a comment.
 #[derive(Debug, Clone)]

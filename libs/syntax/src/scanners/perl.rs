@@ -8,7 +8,7 @@ use crate::Kind;
 use crate::matches::Matches;
 use crate::nest::{Found, Placement};
 
-pub(super) fn scan(text: &[u8]) -> Matches {
+pub(crate) fn scan(text: &[u8]) -> Matches {
     let (tokens, marks) = tokenise(text);
     let (found, blocks) = (Vec::new(), Vec::new());
     let mut scanner = Scanner { text, tokens: &tokens, found, blocks, pending: None };

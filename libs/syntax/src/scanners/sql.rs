@@ -21,7 +21,7 @@ const CONSTRAINTS: &str = "check constraint exclude foreign like partition prima
 /// Maximum number of tokens between `CREATE` and the type of object, as in `OR REPLACE TEMP`.
 const MAX_MODIFIERS: usize = 16;
 
-pub(super) fn scan(text: &[u8]) -> Matches {
+pub(crate) fn scan(text: &[u8]) -> Matches {
     let (tokens, marks) = tokenise(text);
     let mut scanner = Scanner { text, tokens: &tokens, found: Vec::new() };
     let mut starts: Vec<_> = (0..tokens.len()).filter(|at| scanner.is_statement(*at)).collect();

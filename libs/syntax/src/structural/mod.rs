@@ -8,8 +8,9 @@ pub use rewrite::Edit;
 
 use crate::{
     Budget, Language, OutlineError,
-    component::{grammar_for, parsed_text},
+    component::{grammar_for, jsx_grammar, parsed_text},
     grammar::Grammar,
+    language_row::Words,
     parser::parse_until,
     quarantine::guard,
 };
@@ -43,11 +44,14 @@ pub struct PatternReading<'a> {
 impl StructuralPattern {
     /// Parses the pattern for the wanted languages that have a grammar.
     pub fn new(source: &str, is_wanted: impl Fn(&Language) -> bool) -> Self {
-        let languages: Vec<_> =
-            crate::languages().iter().filter(|it| it.grammar.is_some() && is_wanted(it)).collect();
-        let with_jsx = languages.iter().any(|it| it.is_component()).then_some(Grammar::Tsx);
+        let languages: Vec<_> = crate::languages()
+            .iter()
+            .filter(|language| language.has_grammar() && is_wanted(language))
+            .collect();
+        let with_jsx =
+            jsx_grammar().filter(|_| languages.iter().any(|language| language.is_component()));
         let (source, mut by_grammar) = (source.trim().replace("\r\n", "\n"), Vec::new());
-        for grammar in languages.iter().filter_map(|it| it.grammar).chain(with_jsx) {
+        for grammar in languages.iter().filter_map(|language| language.grammar).chain(with_jsx) {
             if by_grammar.iter().all(|(known, _)| *known != grammar) {
                 by_grammar.push((grammar, compile::compile(&source, Dialect(grammar))));
             }
@@ -61,14 +65,16 @@ impl StructuralPattern {
     pub fn readings(&self) -> impl Iterator<Item = PatternReading<'_>> {
         self.languages.iter().map(|&language| {
             let compiled = language.grammar.and_then(|grammar| self.compiled(grammar));
-            PatternReading { language, tree: compiled.map(|it| it.tree.as_str()) }
+            PatternReading { language, tree: compiled.map(|compiled| compiled.tree.as_str()) }
         })
     }
 
     /// Returns the words that every match contains. In PHP, a keyword may differ in case.
     pub fn required_words(&self) -> BTreeSet<&str> {
         let each = self.by_grammar.iter().filter_map(|(_, compiled)| compiled.as_ref());
-        each.map(|it| compile::words(&it.pattern.node)).reduce(|a, b| &a & &b).unwrap_or_default()
+        each.map(|compiled| compile::words(&compiled.pattern.node))
+            .reduce(|a, b| &a & &b)
+            .unwrap_or_default()
     }
 
     /// Returns the byte ranges of the matches that are not inside another match.
@@ -158,9 +164,9 @@ fn variables(text: &str) -> impl Iterator<Item = &str> {
 
 /// Returns offsets of which every match contains one, or `None` if the pattern has no suitable word.
 fn places_of_rarest_word(pattern: &Pattern, grammar: Grammar, text: &[u8]) -> Option<Vec<usize>> {
-    // In these grammars, a token cannot be part of a longer word, except next to an escape sequence.
-    let is_strict = !matches!(grammar, Grammar::Bash | Grammar::Elixir | Grammar::Ruby)
-        && !format!("{pattern:?}").contains(['"', '\'', '`']);
+    // Next to an escape sequence in a string, even a whole token can be part of a longer word.
+    let is_strict =
+        grammar.rules().words == Words::Whole && !format!("{pattern:?}").contains(['"', '\'', '`']);
     let is_letter = |at: usize| {
         is_strict && text.get(at).is_some_and(|byte| byte.is_ascii_alphabetic() || *byte == b'_')
     };
@@ -171,7 +177,9 @@ fn places_of_rarest_word(pattern: &Pattern, grammar: Grammar, text: &[u8]) -> Op
     let words = compile::words(&pattern.node).into_iter();
     words
         .filter(|word| {
-            grammar != Grammar::Php && word.len() > 2 && !word.starts_with(char::is_numeric)
+            grammar.rules().words != Words::AnyCase
+                && word.len() > 2
+                && !word.starts_with(char::is_numeric)
         })
         .map(places)
         .min_by_key(Vec::len)

@@ -5,4 +5,5 @@ mod definitions;
 mod forms;
 mod identifiers;
 mod recovery;
+mod reference;
 mod rules;

@@ -5,12 +5,13 @@ use ax_syntax::{Budget, RULES_VERSION, detect, outline};
 use std::{fs, path::Path};
 
 /// The version, and the checksum of everything that it depends on. If the checksum differs, take the new one and raise
-/// [`RULES_VERSION`]. Otherwise definitions of old segments would be copied that are not found any more.
+/// [`RULES_VERSION`]. Otherwise, new segments would copy outdated definitions from old segments.
 const KNOWN: (u32, u32) = (5, 710_747_567);
 
 fn files(folder: &str) -> Vec<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
-    let mut paths: Vec<_> = fs::read_dir(folder).unwrap().map(|one| one.unwrap().path()).collect();
+    let mut paths: Vec<_> =
+        fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     paths.into_iter().map(|path| fs::read_to_string(path).unwrap()).collect()
 }
@@ -19,8 +20,9 @@ fn files(folder: &str) -> Vec<String> {
 fn grammars() -> Vec<String> {
     let lock = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../Cargo.lock");
     let lock = fs::read_to_string(lock).unwrap();
-    let packages = lock.split("[[package]]").filter(|one| one.contains("name = \"tree-sitter"));
-    packages.map(|one| one.trim().lines().take(2).collect()).collect()
+    let packages =
+        lock.split("[[package]]").filter(|package| package.contains("name = \"tree-sitter"));
+    packages.map(|package| package.trim().lines().take(2).collect()).collect()
 }
 
 fn outlines() -> Vec<String> {
@@ -34,7 +36,7 @@ fn outlines() -> Vec<String> {
 }
 
 #[test]
-fn the_version_fits_what_the_rules_find() {
+fn rules_version_changes_with_the_extraction_rules() {
     let (queries, grammars, outlines) = (files("queries"), grammars(), outlines());
     assert!(queries.len() > 20 && grammars.len() > 20 && outlines.len() > 20);
     let mut sum = crc32fast::Hasher::new();
@@ -42,5 +44,5 @@ fn the_version_fits_what_the_rules_find() {
         sum.update(part.as_bytes());
         sum.update(b"\0");
     }
-    assert_eq!((RULES_VERSION, sum.finalize()), KNOWN, "found, and what is known");
+    assert_eq!((RULES_VERSION, sum.finalize()), KNOWN, "increment RULES_VERSION, and update KNOWN");
 }

@@ -1,47 +1,4 @@
-//! Language data that supplements github-linguist: grammars, extra names, and the default language
-//! for ambiguous extensions.
-
-use crate::grammar::Grammar;
-
-/// The grammar for each language, keyed by its linguist name.
-pub(crate) const GRAMMARS: &[(&str, Grammar)] = &[
-    ("Alpine Abuild", Grammar::Bash),
-    ("C", Grammar::C),
-    ("C#", Grammar::CSharp),
-    ("C++", Grammar::Cpp),
-    ("Cuda", Grammar::Cpp),
-    ("Cython", Grammar::Python),
-    ("Dart", Grammar::Dart),
-    ("Elixir", Grammar::Elixir),
-    ("Erlang", Grammar::Erlang),
-    ("Gentoo Ebuild", Grammar::Bash),
-    ("Gentoo Eclass", Grammar::Bash),
-    ("Go", Grammar::Go),
-    ("Gradle Kotlin DSL", Grammar::Kotlin),
-    ("HCL", Grammar::Hcl),
-    ("Java", Grammar::Java),
-    ("JavaScript", Grammar::JavaScript),
-    ("Kotlin", Grammar::Kotlin),
-    ("Lua", Grammar::Lua),
-    ("Objective-C", Grammar::C),
-    ("Objective-C++", Grammar::Cpp),
-    ("PHP", Grammar::Php),
-    ("Protocol Buffer", Grammar::Proto),
-    ("Python", Grammar::Python),
-    ("R", Grammar::R),
-    ("Ruby", Grammar::Ruby),
-    ("Rust", Grammar::Rust),
-    ("Scala", Grammar::Scala),
-    ("Shell", Grammar::Bash),
-    ("Snakemake", Grammar::Python),
-    ("Starlark", Grammar::Starlark),
-    ("Svelte", Grammar::TypeScript),
-    ("Swift", Grammar::Swift),
-    ("TSX", Grammar::Tsx),
-    ("TypeScript", Grammar::TypeScript),
-    ("Vue", Grammar::TypeScript),
-    ("Zig", Grammar::Zig),
-];
+//! Additions to github-linguist: extra names, and the default language for ambiguous extensions.
 
 /// The default language for a shared extension when the content is inconclusive. An unlisted
 /// extension uses the first language with a grammar, or else the first that has it as its primary

@@ -1,0 +1,393 @@
+//! The table of languages. One row says how a language is parsed, searched and navigated.
+//! Languages without a row are still detected, and have text search.
+//!
+//! To add symbols, highlighting and structural search for a language:
+//!
+//! 1. Add its `tree-sitter-*` crate to the `Cargo.toml` of the workspace and of this crate. Run
+//!    `cargo update --workspace` in `tests/fuzz`, which has its own lock file.
+//! 2. Add a [`Row`] to [`TABLE`], or replace the language's `Row::unparsed`. The compiler reports
+//!    each missing field, and a missing crate or query.
+//! 3. Write the query in `queries/`. [`Role`](crate::grammar::Role) lists its captures.
+//! 4. Add a sample to `tests/golden/`, and increment [`RULES_VERSION`].
+//! 5. Run `AX_UPDATE_DOCS=1 tools/cargo.sh test -p ax-syntax`. It regenerates
+//!    `docs/reference/languages.md`, and prints the new checksum for `tests/all/rules.rs`.
+//!
+//! Tests fail if you skip step 4 or 5, or misspell a language. With [`Scopes`], navigation needs no
+//! further code. To follow types and imports, add a [`NameResolution`](crate::NameResolution)
+//! variant, and the compiler reports where `ax-resolve` must handle it.
+
+use crate::identifiers::{IdentifierRules, PLAIN};
+use crate::language_row::NameResolution::{
+    ByName, C, Cpp, DeclaredTypes, Go, Java, Python, Rust, Scopes, Script,
+};
+use crate::language_row::{
+    GrammarRules, Guard, Row, Scanner, Shape, SpecialFrames, Symbols, Words,
+};
+use crate::parser::masking::{non_ascii_in_brace_ranges, unfinished_annotations};
+use crate::parser::scanner_state::{PYTHON, RUBY, checked};
+use crate::rewrite;
+
+/// The version of the output of [`outline`](crate::outline). Segments store it, and definitions are
+/// only copied from segments with the same version. Increment it whenever a change to a grammar, a
+/// query or the code alters the output; `tests/all/rules.rs` fails if you forget.
+pub const RULES_VERSION: u32 = 5;
+
+const C_FAMILY: &[&str] = &["C", "C++", "Cuda", "Objective-C", "Objective-C++"];
+const JAVASCRIPT_FAMILY: &[&str] = &["JavaScript", "TypeScript", "TSX", "Vue", "Svelte", "Astro"];
+const JVM_FAMILY: &[&str] = &["Java", "Kotlin", "Scala", "Groovy", "Gradle Kotlin DSL"];
+
+const HYPHENATED: IdentifierRules = IdentifierRules { joiners: "-", ..PLAIN };
+const LISP: IdentifierRules = IdentifierRules { letters: "-?!*", ..PLAIN };
+
+const CATCH: SpecialFrames = (Shape::Catch, &["try {} …"]);
+const CATCH_IN_METHOD: SpecialFrames = (Shape::Catch, &["class C { void f() { try {} … } }"]);
+const ASYNC_STATEMENT: SpecialFrames = (Shape::Statement, &["class C { async void f() { …; } }"]);
+const ALIASED_TYPE: SpecialFrames = (Shape::GenericType, &["type T = …;", "…"]);
+const FIELD_TYPE: SpecialFrames = (Shape::GenericType, &["class C { … v; };", "…"]);
+
+const PHP_GLOBALS: &[&str] =
+    &["GLOBALS", "_SERVER", "_GET", "_POST", "_FILES", "_COOKIE", "_SESSION", "_REQUEST", "_ENV"];
+
+// tidy: table. One row per language, with its dialects.
+#[rustfmt::skip] // Related fields share a line, which keeps a row short.
+pub(crate) static TABLE: &[Row] = &[
+    Row {
+        languages: &[("C", C), ("Objective-C", Scopes)],
+        identifiers: IdentifierRules { letters: "$", ..PLAIN }, related: C_FAMILY,
+        symbols: Symbols::Scanner(Scanner::CFamily), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_c::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«#if A\n»«#endif\n»", "int f() { «(a)(»x«)»; }"],
+            frames: &["void f() { …; }", "…", "struct s { … };", "struct s v = { … };", "void f() { if (a) {} … }"],
+            special_frames: &[], sigil: '\u{10000}', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("C#", DeclaredTypes)],
+        identifiers: PLAIN, related: &["F#", "Visual Basic .NET"],
+        symbols: Symbols::Query(include_str!("../queries/c_sharp.scm")), has_file_namespaces: true,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_c_sharp::LANGUAGE, guard: Guard::None, rewrites: rewrite::C_SHARP,
+            stress_tests: &["a = «$\"{»x«}\"»;", "a = «$»«\"»«{»x«}»«\"»;"],
+            frames: &["class C { var v = …; }", "class C { … }", "class C { void f() { …; } }", "…"],
+            special_frames: &[CATCH_IN_METHOD, ASYNC_STATEMENT, FIELD_TYPE],
+            sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("C++", Cpp), ("Cuda", Cpp), ("Objective-C++", Scopes)],
+        identifiers: IdentifierRules { letters: "$", ..PLAIN }, related: C_FAMILY,
+        symbols: Symbols::Scanner(Scanner::CFamily), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_cpp::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["auto a = R\"«A»(x)«A»\";", "«a<»x«>» b;"],
+            frames: &["void f() { …; }", "…", "struct s { … };", "struct s v = { … };", "void f() { if (a) {} … }"],
+            special_frames: &[CATCH, FIELD_TYPE], sigil: '\u{10000}', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Dart", DeclaredTypes)],
+        identifiers: IdentifierRules { has_generated_names: true, ..PLAIN }, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/dart.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_dart::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["var a = «'${»x«}'»;", "«/*»«*/»"],
+            frames: &["class C { var v = …; }", "class C { … }", "class C { void f() { …; } }", "…"],
+            special_frames: &[CATCH_IN_METHOD], sigil: '$', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Elixir", Scopes)],
+        identifiers: IdentifierRules { suffixes: "?!", ..PLAIN }, related: &["Erlang"],
+        symbols: Symbols::Query(include_str!("../queries/elixir.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_elixir::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«\"#{»x«}\"»", "~«A»(x)", "«if a do\n»«end\n»"],
+            frames: &["…"],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Partial,
+        }),
+    },
+    Row {
+        languages: &[("Erlang", Scopes)],
+        identifiers: IdentifierRules { joiners: "@", quotes: "'", ..PLAIN }, related: &["Elixir"],
+        symbols: Symbols::Query(include_str!("../queries/erlang.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_erlang::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["f() -> «\"»\nx\n«\"».", "f() -> «fun() -> »x« end»."],
+            frames: &["f() -> ….", "…"],
+            special_frames: &[], sigil: 'z', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Go", Go)],
+        identifiers: PLAIN, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/go.scm")), has_file_namespaces: true,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_go::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["var a = «func() { »x« }»", "var a = «[]a{»«}»"],
+            frames: &[
+                "func f() { … }", "…", "var v …",
+                "var v = t{ … }", "type t struct { … }", "func f() { switch { … } }",
+            ],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("HCL", Scopes)],
+        identifiers: HYPHENATED, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/hcl.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_hcl::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["a = <<«A»\nx\n«A»\n", "a = «\"${»x«}\"»", "a = «<<A\n${»x«}\nA\n»"],
+            frames: &["…", "v = …"],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Java", Java)],
+        identifiers: IdentifierRules { letters: "$", ..PLAIN }, related: JVM_FAMILY,
+        symbols: Symbols::Query(include_str!("../queries/java.scm")), has_file_namespaces: true,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_java::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«class A {»«}»", "«a<»x«>» b;"],
+            frames: &["…", "class C { void f() { …; } }", "class C { Object v = …; }", "class C { … }", "… class C {}"],
+            special_frames: &[CATCH, FIELD_TYPE], sigil: '$', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("JavaScript", Script)],
+        identifiers: IdentifierRules { letters: "$", prefixes: "#", ..PLAIN }, related: JAVASCRIPT_FAMILY,
+        symbols: Symbols::Query(include_str!("../queries/javascript.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_javascript::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«`${»x«}`»", "«<a>»«</a>»"],
+            frames: &["…", "class C { … }", "v = { … }", "… class C {}"],
+            special_frames: &[CATCH], sigil: '$', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Kotlin", DeclaredTypes), ("Gradle Kotlin DSL", Scopes)],
+        identifiers: IdentifierRules { quotes: "`", ..PLAIN }, related: JVM_FAMILY,
+        symbols: Symbols::Query(include_str!("../queries/kotlin.scm")), has_file_namespaces: true,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_kotlin_ng::LANGUAGE,
+            guard: Guard::Mask(unfinished_annotations),
+            rewrites: rewrite::KOTLIN,
+            stress_tests: &["val a = «\"${»x«}\"»", "«/*»«*/»", "val a = 1\n«@a »@a( x", "class A\n@«a»"],
+            frames: &["…"],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Lua", Scopes)],
+        identifiers: PLAIN, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/lua.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_lua::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["a = [«=»[x]«=»]", "--[«=»[x]«=»]", "«do »«end »"],
+            frames: &["…", "v = …"],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Perl", ByName)],
+        identifiers: PLAIN, related: &[],
+        symbols: Symbols::Scanner(Scanner::Perl), has_file_namespaces: true,
+        grammar: None,
+    },
+    Row {
+        languages: &[("PHP", DeclaredTypes)],
+        identifiers: PLAIN, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/php.scm")), has_file_namespaces: true,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_php::LANGUAGE_PHP, guard: Guard::None, rewrites: &[],
+            stress_tests: &["<?php <<<«A»\nx\n«A»;", "<?php «<<<A\n{$a[»1«]}\nA\n»;"],
+            frames: &["<?php …;", "<?php class C { … }", "<?php try {} …"],
+            special_frames: &[], sigil: 'µ', globals: PHP_GLOBALS, words: Words::AnyCase,
+        }),
+    },
+    Row {
+        languages: &[("Protocol Buffer", Scopes)],
+        identifiers: PLAIN, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/proto.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_proto::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«message A {»«}»"],
+            frames: &["…", "message M { … }", "service S { … }"],
+            special_frames: &[], sigil: 'z', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Python", Python), ("Cython", Scopes), ("Snakemake", Scopes)],
+        identifiers: PLAIN, related: &["Jupyter Notebook"],
+        symbols: Symbols::Query(include_str!("../queries/python.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_python::LANGUAGE, guard: Guard::Wrap(checked::<PYTHON>), rewrites: &[],
+            stress_tests: &["«if a:\n→»f('x')", "«f'{»x«}'»"],
+            frames: &["…", "…\ndef f(): pass", "try: pass\n…", "v = { … }"],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("R", Scopes)],
+        identifiers: IdentifierRules { letters: ".", quotes: "`", ..PLAIN }, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/r.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_r::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["r\"«-»(x)«-»\"", "«{a[[»x«]]}»"],
+            frames: &["…"],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Ruby", DeclaredTypes)],
+        identifiers: IdentifierRules { suffixes: "?!", ..PLAIN }, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/ruby.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_ruby::LANGUAGE, guard: Guard::Wrap(checked::<RUBY>), rewrites: &[],
+            stress_tests: &["a = <<«A»\nx\n«A»\n", "f(<<ABCD«,<<A»)", "«\"#{»x«}\"»", "%w«(»«)»"],
+            frames: &["…"],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Partial,
+        }),
+    },
+    Row {
+        languages: &[("Rust", Rust)],
+        identifiers: IdentifierRules { escape: Some("r#"), ..PLAIN }, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/rust.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_rust::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["let a = r«#»\"x\"«#»;", "«/*»«*/»", "«m!{»«}»"],
+            frames: &[
+                "fn f() { … }", "…", "fn f() { …; }",
+                "type T = …;", "struct S { … }", "fn f() { match a { … } }",
+            ],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Scala", DeclaredTypes)],
+        identifiers: IdentifierRules { quotes: "`", ..PLAIN }, related: JVM_FAMILY,
+        symbols: Symbols::Query(include_str!("../queries/scala.scm")), has_file_namespaces: true,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_scala::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«def a =\n→»x", "«s\"${»x«}\"»", "«/*»«*/»", "a «+» b"],
+            frames: &["…"],
+            special_frames: &[], sigil: '$', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[
+            ("Shell", Scopes), ("Alpine Abuild", Scopes),
+            ("Gentoo Ebuild", Scopes), ("Gentoo Eclass", Scopes),
+        ],
+        identifiers: HYPHENATED, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/bash.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_bash::LANGUAGE, guard: Guard::Mask(non_ascii_in_brace_ranges), rewrites: &[],
+            stress_tests: &["cat <<«A»\nx\n«A»\n", "«cat <<A\n$(»x«)\nA\n»", "«\"${a:-»x«}\"»", "a «@(»«)»"],
+            frames: &["…"],
+            special_frames: &[], sigil: '$', globals: &[], words: Words::Partial,
+        }),
+    },
+    Row {
+        languages: &[("SQL", ByName), ("PLSQL", ByName), ("PLpgSQL", ByName), ("SQLPL", ByName), ("TSQL", ByName)],
+        identifiers: IdentifierRules { joiners: "$#", quotes: "`\"", ..PLAIN }, related: &[],
+        symbols: Symbols::Scanner(Scanner::Sql), has_file_namespaces: false,
+        grammar: None,
+    },
+    Row {
+        languages: &[("Starlark", Scopes)],
+        identifiers: PLAIN, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/starlark.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_python::LANGUAGE, guard: Guard::Wrap(checked::<PYTHON>), rewrites: &[],
+            stress_tests: &["«if a:\n→»f('x')", "«f'{»x«}'»"],
+            frames: &["…", "…\ndef f(): pass", "try: pass\n…", "v = { … }"],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Swift", DeclaredTypes)],
+        identifiers: IdentifierRules { quotes: "`", ..PLAIN }, related: &["Objective-C"],
+        symbols: Symbols::Query(include_str!("../queries/swift.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_swift::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«#»\"x\"«#»", "«\"\\(»x«)\"»", "«/*»«*/»"],
+            frames: &["…"],
+            special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("TSX", Script)],
+        identifiers: IdentifierRules { letters: "$", prefixes: "#", ..PLAIN }, related: JAVASCRIPT_FAMILY,
+        symbols: Symbols::Query(include_str!("../queries/typescript.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_typescript::LANGUAGE_TSX, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«`${»x«}`»", "«<a>»«</a>»"],
+            frames: &["…", "class C { … }", "v = { … }", "… class C {}"],
+            special_frames: &[CATCH, ALIASED_TYPE], sigil: '$', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("TypeScript", Script), ("Svelte", Script), ("Vue", Script)],
+        identifiers: IdentifierRules { letters: "$", prefixes: "#", ..PLAIN }, related: JAVASCRIPT_FAMILY,
+        symbols: Symbols::Query(include_str!("../queries/typescript.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_typescript::LANGUAGE_TYPESCRIPT, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«`${»x«}`»", "let b: «a<»x«>»"],
+            frames: &["…", "class C { … }", "v = { … }", "… class C {}"],
+            special_frames: &[CATCH, ALIASED_TYPE], sigil: '$', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row {
+        languages: &[("Zig", Scopes)],
+        identifiers: PLAIN, related: &[],
+        symbols: Symbols::Query(include_str!("../queries/zig.scm")), has_file_namespaces: false,
+        grammar: Some(GrammarRules {
+            parser: tree_sitter_zig::LANGUAGE, guard: Guard::None, rewrites: &[],
+            stress_tests: &["«const a = struct {»«};»"],
+            frames: &["fn f() void { …; }", "fn f() void { … }", "…"],
+            special_frames: &[], sigil: 'z', globals: &[], words: Words::Whole,
+        }),
+    },
+    Row::unparsed(&[("CSS", ByName)], HYPHENATED),
+    Row::unparsed(&[("Clojure", ByName)], LISP),
+    Row::unparsed(&[("Common Lisp", ByName)], LISP),
+    Row::unparsed(&[("Crystal", ByName)], IdentifierRules { suffixes: "?!", ..PLAIN }),
+    Row::unparsed(&[("Emacs Lisp", ByName)], LISP),
+    Row::unparsed(&[("Less", ByName)], HYPHENATED),
+    Row::unparsed(&[("Nix", ByName)], HYPHENATED),
+    Row::unparsed(&[("PowerShell", ByName)], HYPHENATED),
+    Row::unparsed(&[("Racket", ByName)], LISP),
+    Row::unparsed(&[("SCSS", ByName)], HYPHENATED),
+    Row::unparsed(&[("Scheme", ByName)], LISP),
+];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rows_use_exact_language_names() {
+        for name in TABLE.iter().flat_map(Row::family) {
+            assert_eq!(crate::find_language(name).map(|language| language.name), Some(name));
+        }
+    }
+
+    #[test]
+    fn no_language_has_two_rows() {
+        let mut seen = std::collections::HashSet::new();
+        for (name, _) in TABLE.iter().flat_map(|row| row.languages) {
+            assert!(seen.insert(name), "{name} has two rows");
+        }
+    }
+
+    #[test]
+    fn names_are_resolved_exactly_in_languages_with_a_grammar() {
+        for row in TABLE {
+            for (name, resolution) in row.languages {
+                assert_eq!(*resolution != ByName, row.grammar.is_some(), "{name}");
+            }
+        }
+    }
+}
