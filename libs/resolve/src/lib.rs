@@ -16,6 +16,7 @@ mod name_match;
 mod outcome;
 mod resolver;
 mod session;
+mod value;
 mod words;
 
 pub use cache::ModelCache;

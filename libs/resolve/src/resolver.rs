@@ -5,12 +5,11 @@ use std::{rc::Rc, time::Instant};
 use rustc_hash::FxHashSet;
 
 use crate::{
-    FileId, Hover, Lookup, ModelCache, Occurrence, Position, Resolution, Target, Verdict,
-    eval::{File, Meaning, Module, Symbol, Value},
-    hover,
+    FileId, Hover, Lookup, ModelCache, Occurrence, Position, Resolution, Target, Verdict, hover,
     lower::Bodies,
     model::{Dialect, Expr, Kind, Span},
     session::{Session, named},
+    value::{File, Meaning, Module, Symbol, Value},
 };
 
 /// Maximum number of definitions for one name.

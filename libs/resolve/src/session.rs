@@ -13,10 +13,10 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::{
     Candidate, FileId, Lookup, ModelCache, are_related,
-    eval::{File, Meaning, Symbol, Value},
     lower::Bodies,
     model::ExprId,
     name_match::proximity,
+    value::{File, Meaning, Symbol, Value},
 };
 
 /// Maximum depth of recursion. It allows a chain of about 30 method calls.

@@ -2,11 +2,7 @@
 
 use std::rc::Rc;
 
-use super::{
-    Bound, File, Library, Query, Value,
-    generics::{DEFERRED, with_deferred},
-    library,
-};
+use super::{Bound, DEFERRED, File, Library, Query, Value, generics::with_deferred, library};
 use crate::{
     model::{Dialect, Expr, ExprId, Kind},
     session::Session,

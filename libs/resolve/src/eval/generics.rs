@@ -2,14 +2,11 @@
 
 use std::rc::Rc;
 
-use super::{Bound, File, Query, Symbol, Types, Value, library};
+use super::{Bound, DEFERRED, File, Query, Symbol, Types, Value, library};
 use crate::{
     model::{Dialect, ExprId, Kind, UNKNOWN},
     session::Session,
 };
-
-/// The name of the stand-in for `T["key"]` or `T::Key`. Its arguments are `T` and the key.
-pub(super) const DEFERRED: &str = "deferred member";
 
 /// Adds to the value of a member of `of` a stand-in, which yields a more specific value once the
 /// type parameter `of` is known.

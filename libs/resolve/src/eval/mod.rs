@@ -12,16 +12,16 @@ mod macros;
 mod members;
 mod overloads;
 mod scopes;
-mod value;
 
 use std::rc::Rc;
 
 use crate::{
     model::{Dialect, Expr, ExprId, Kind, Reference, ScopeId, Space, UNKNOWN},
     session::Session,
-};
-pub(crate) use value::{
-    Bound, File, Library, Meaning, Module, Query, STANDARD_LIBRARY, Symbol, Types, Value,
+    value::{
+        Bound, DEFERRED, File, Library, Meaning, Module, Query, STANDARD_LIBRARY, Symbol, Types,
+        Value,
+    },
 };
 
 impl Session<'_> {

@@ -4,9 +4,9 @@ use std::rc::Rc;
 
 use crate::{
     FileId,
-    eval::{File, Meaning, Module, Query, Value},
     model::{FILE_SCOPE, Kind},
     session::{Session, named},
+    value::{File, Meaning, Module, Query, Value},
     words::is_in,
 };
 

@@ -1,9 +1,9 @@
 //! Finds Java classes by their package.
 
 use crate::{
-    eval::{Meaning, Module, Query, Value},
     model::{FILE_SCOPE, Space},
     session::{Session, named},
+    value::{Meaning, Module, Query, Value},
     words::is_in,
 };
 

@@ -13,9 +13,9 @@ use crate::words::is_in;
 use std::rc::Rc;
 
 use crate::{
-    eval::{File, Meaning, Module, Query, Value},
     model::{Dialect, FILE_SCOPE, Reference, ScopeId, Space},
     session::Session,
+    value::{File, Meaning, Module, Query, Value},
 };
 
 impl Session<'_> {
@@ -71,7 +71,7 @@ impl Session<'_> {
 /// Checks whether a library comes with the language. Any other library may be in a repository that
 /// the search for its package did not find.
 pub(crate) fn is_standard(origin: &str, dialect: Dialect) -> bool {
-    origin == crate::eval::STANDARD_LIBRARY
+    origin == crate::value::STANDARD_LIBRARY
         || match dialect {
             Dialect::Go => origin.split('/').next().is_some_and(|host| !host.contains('.')),
             Dialect::Python => is_in(python::STANDARD, origin),

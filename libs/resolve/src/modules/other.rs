@@ -8,9 +8,9 @@ use std::rc::Rc;
 use ax_syntax::NameResolution;
 
 use crate::{
-    eval::{Bound, File, Meaning, Query, Symbol, Value},
     model::{Expr, ExprId, Kind, Reference},
     session::{MAX_CANDIDATE_FILES, Session, named},
+    value::{Bound, File, Meaning, Query, Symbol, Value},
     words::is_in,
 };
 

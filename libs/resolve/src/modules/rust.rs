@@ -4,9 +4,9 @@ use std::rc::Rc;
 
 use crate::{
     FileId,
-    eval::{File, Meaning, Module, Query, Symbol, Value},
     model::{Kind, ScopeId, Space},
     session::{Session, named},
+    value::{File, Meaning, Module, Query, Symbol, Value},
     words::is_in,
 };
 

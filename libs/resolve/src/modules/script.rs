@@ -5,9 +5,9 @@ use std::rc::Rc;
 use super::json;
 use crate::{
     FileId,
-    eval::{File, Meaning, Module, Query, Value},
     model::{EXPORT_SCOPE, FILE_SCOPE, Kind},
     session::{Session, named},
+    value::{File, Meaning, Module, Query, Value},
     words::is_in,
 };
 

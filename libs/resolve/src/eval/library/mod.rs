@@ -10,7 +10,7 @@ mod names;
 
 use std::rc::Rc;
 
-use super::{File, Library, Meaning, Query, STANDARD_LIBRARY, Value, generics::DEFERRED};
+use super::{DEFERRED, File, Library, Meaning, Query, STANDARD_LIBRARY, Value};
 use crate::{
     model::{Dialect, Space},
     session::Session,

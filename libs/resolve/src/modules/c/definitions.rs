@@ -4,9 +4,9 @@ use std::rc::Rc;
 
 use crate::{
     FileId,
-    eval::{File, Symbol, Value},
     model::{Dialect, Kind},
     session::{Session, named},
+    value::{File, Symbol, Value},
 };
 
 impl Session<'_> {

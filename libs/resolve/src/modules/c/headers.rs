@@ -5,9 +5,9 @@ use std::collections::VecDeque;
 use super::{LIBC, is_source};
 use crate::{
     Candidate, FileId,
-    eval::{File, Meaning, Query},
     model::Space,
     session::{Session, named},
+    value::{File, Meaning, Query},
     words::is_in,
 };
 

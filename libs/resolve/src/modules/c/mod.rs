@@ -7,9 +7,9 @@ use std::{cmp::Reverse, rc::Rc};
 
 use crate::{
     FileId,
-    eval::{Bound, File, Library, Meaning, Module, Query, STANDARD_LIBRARY, Symbol, Value},
     model::{Dialect, FILE_SCOPE, Kind, Reference, ScopeId, Space},
     session::{Session, named},
+    value::{Bound, File, Library, Meaning, Module, Query, STANDARD_LIBRARY, Symbol, Value},
     words::is_in,
 };
 use headers::includes;

@@ -9,6 +9,8 @@ use crate::{
 
 /// The library that the language's own names come from.
 pub(crate) const STANDARD_LIBRARY: &str = "standard library";
+/// The name of the stand-in for `T["key"]` or `T::Key`. Its arguments are `T` and the key.
+pub(crate) const DEFERRED: &str = "deferred member";
 /// Maximum number of alternatives in a union.
 const MAX_ALTERNATIVES: usize = 64;
 /// Maximum nesting of a value.
