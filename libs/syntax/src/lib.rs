@@ -44,6 +44,7 @@ mod syntax_tree;
 mod thread_timer;
 
 pub use budget::{Budget, OutlineError};
+pub use c_family::for_each_c_token;
 pub use definition::{Definition, Outline};
 pub use detect::detect;
 pub use extract::outline;

@@ -166,3 +166,25 @@ int main(std::string name) { log«chars»(name.c_str()); return checksum«checks
 "#,
     );
 }
+
+#[test]
+fn directives_in_prefixed_raw_strings_and_continued_comments_are_ignored() {
+    check(
+        r#"
+--- main.cpp
+auto text = u8R"(
+#if 0
+)";
+// This comment continues. \
+#if 0
+int limit«=limit» = 1;
+auto rest = u8R"(
+#endif
+#endif
+)";
+void print(const char *text);
+void print«=wide»(const wchar_t *text, int size);
+void run() { print«wide»(L"TEXT", limit«limit»); }
+"#,
+    );
+}

@@ -24,8 +24,7 @@ pub(super) struct Lexed {
 }
 
 pub(super) fn lex(text: &[u8]) -> Lexed {
-    let mut lexer = Lexer { text, found: Lexed::default(), conditionals: Conditionals::default() };
-    let mut at = if text.starts_with(BYTE_ORDER_MARK) { BYTE_ORDER_MARK.len() } else { 0 };
+    let (mut lexer, mut at) = Lexer::start(text);
     while let Some(&byte) = text.get(at) {
         if byte <= b' ' || byte == b'\\' {
             at += 1;
@@ -42,6 +41,29 @@ pub(super) fn lex(text: &[u8]) -> Lexed {
     lexer.found
 }
 
+/// Splits C or C++ into identifiers, literals and single bytes of punctuation, including those in
+/// directives and in every branch of a conditional.
+///
+/// Calls `report` with the range of each token, and with whether it is the first on its line. A
+/// backslash joins lines.
+pub fn for_each_c_token(text: &[u8], report: &mut dyn FnMut(Range<usize>, bool)) {
+    let (mut lexer, mut at) = Lexer::start(text);
+    let mut starts_line = true;
+    loop {
+        let start = lexer.blanks(at);
+        let Some(byte) = text.get(start) else { return };
+        at = match lexer.token(start) {
+            (WORD | NUMBER | STRING, end) => end,
+            _ => start + 1,
+        };
+        if byte.is_ascii_whitespace() {
+            starts_line |= *byte == b'\n';
+        } else {
+            report(start..at, std::mem::take(&mut starts_line));
+        }
+    }
+}
+
 /// Its methods take the offset at which something starts, and return the offset of its end.
 struct Lexer<'a> {
     text: &'a [u8],
@@ -49,7 +71,13 @@ struct Lexer<'a> {
     conditionals: Conditionals,
 }
 
-impl Lexer<'_> {
+impl<'a> Lexer<'a> {
+    /// Returns a lexer, and the offset after the byte order mark.
+    fn start(text: &'a [u8]) -> (Self, usize) {
+        let at = if text.starts_with(BYTE_ORDER_MARK) { BYTE_ORDER_MARK.len() } else { 0 };
+        (Self { text, found: Lexed::default(), conditionals: Conditionals::default() }, at)
+    }
+
     /// Returns the kind and the end of a token.
     #[inline(always)]
     fn token(&mut self, start: usize) -> (u8, usize) {

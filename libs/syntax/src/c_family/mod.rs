@@ -28,6 +28,7 @@ use std::ops::Range;
 
 use crate::comments_and_strings::comments_and_strings;
 use crate::{Definition, Kind, Outline};
+pub use lexer::for_each_c_token;
 use tokens::Tokens;
 
 /// The approximate cost of [`outline`].

@@ -1,4 +1,6 @@
 //! Guesses the outcome of `#if` for a typical build on Linux, from the macros of one file.
+//!
+//! The indexer does not evaluate conditions, because it lists the symbols of every configuration.
 
 use std::collections::HashMap;
 

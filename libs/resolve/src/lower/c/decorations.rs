@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use super::tokens::Token;
+use super::tokens::{Token, is_quoted};
 use crate::words::is_in;
 
 /// Longer argument lists are not skipped.
@@ -37,6 +37,7 @@ pub(super) fn is_macro(name: &str) -> bool {
     name.len() > 2
         && name.starts_with(|c: char| c.is_ascii_uppercase() || c == '_')
         && !name.contains(char::is_lowercase)
+        && !is_quoted(name)
 }
 
 fn is_decoration(token: Token<'_>) -> bool {

@@ -12,57 +12,23 @@ pub(super) struct Token<'s> {
 }
 
 impl Token<'_> {
+    /// Checks for an identifier or a keyword.
     pub(super) fn is_word(self) -> bool {
-        self.text.bytes().next().is_some_and(|byte| is_word_byte(byte) && !byte.is_ascii_digit())
+        self.text
+            .starts_with(|c: char| c.is_ascii_alphabetic() || matches!(c, '_' | '$' | '\u{80}'..))
+            && !is_quoted(self.text)
     }
 }
 
-fn is_word_byte(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || byte == b'_' || byte >= 0x80
+/// Checks for a string or character literal, which may start with a letter, as in `L"text"`.
+pub(super) fn is_quoted(token: &str) -> bool {
+    token.ends_with(['"', '\''])
 }
 
 pub(super) fn tokens(text: &str) -> Vec<Token<'_>> {
     let mut tokens = Vec::new();
-    let (mut at, mut starts_line) = (text.len() - text.trim_start_matches('\u{feff}').len(), true);
-    while at < text.len() {
-        let rest = &text[at..];
-        let through = |end: &str, from: usize| {
-            rest[from..].find(end).map_or(rest.len(), |found| from + found + end.len())
-        };
-        let (len, is_token) = match rest.as_bytes() {
-            [b'/', b'/', ..] => (rest.find('\n').unwrap_or(rest.len()), false),
-            [b'/', b'*', ..] => (through("*/", 2), false),
-            [b'\\', b'\n', ..] => (2, false),
-            [b'\\', b'\r', b'\n', ..] => (3, false),
-            [b'R', b'"', ..] => {
-                let delimiter = rest[2..].bytes().take(16).position(|byte| byte == b'(');
-                (through(&format!("){}\"", &rest[2..2 + delimiter.unwrap_or(0)]), 2), true)
-            }
-            [b'"' | b'\'', ..] => (quoted_len(rest.as_bytes()), true),
-            [byte, ..] if is_word_byte(*byte) => {
-                let is_part =
-                    |next: &u8| is_word_byte(*next) || byte.is_ascii_digit() && *next == b'\'';
-                (rest.bytes().take_while(is_part).count(), true)
-            }
-            bytes => (1, !bytes[0].is_ascii_whitespace()),
-        };
-        if is_token {
-            tokens.push(Token { text: &rest[..len], span: Span::new(at..at + len), starts_line });
-        }
-        starts_line = !is_token && (starts_line || rest.starts_with('\n'));
-        at += len;
-    }
+    ax_syntax::for_each_c_token(text.as_bytes(), &mut |range, starts_line| {
+        tokens.push(Token { text: &text[range.clone()], span: Span::new(range), starts_line });
+    });
     tokens
-}
-
-/// Returns the length of a string or character literal, which ends with its line at the latest.
-fn quoted_len(text: &[u8]) -> usize {
-    let mut at = 1;
-    while at < text.len() && text[at] != b'\n' {
-        if text[at] == text[0] {
-            return at + 1;
-        }
-        at += if text[at] == b'\\' { 2 } else { 1 };
-    }
-    at.min(text.len())
 }
