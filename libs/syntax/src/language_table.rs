@@ -15,6 +15,9 @@
 //! Tests fail if you skip step 4 or 5, or misspell a language. With [`Scopes`], navigation needs no
 //! further code. To follow types and imports, add a [`NameResolution`](crate::NameResolution)
 //! variant, and the compiler reports where `ax-resolve` must handle it.
+//!
+//! For symbols without a grammar, replace steps 1 and 3 with a module in `scanners/` and a
+//! [`Scanner`] variant.
 
 use crate::identifiers::{IdentifierRules, PLAIN};
 use crate::language_row::NameResolution::{
@@ -362,6 +365,15 @@ pub(crate) static TABLE: &[Row] = &[
     Row::unparsed(&[("SCSS", ByName)], HYPHENATED),
     Row::unparsed(&[("Scheme", ByName)], LISP),
 ];
+
+const _: () = {
+    let mut rows = TABLE;
+    while let [row, rest @ ..] = rows {
+        let has_query = matches!(row.symbols, Symbols::Query(_));
+        assert!(!has_query || row.grammar.is_some(), "a row with a query needs a grammar");
+        rows = rest;
+    }
+};
 
 #[cfg(test)]
 mod tests {
