@@ -78,7 +78,7 @@ fn unknown_language(filter: &LangFilter) -> QueryError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ax_query::{Completion, Filter, SearchMode};
+    use ax_query::{Completion, Filter};
 
     fn check(text: &str) -> Result<(), QueryError> {
         check_names(&ax_query::parse(text, &ax_query::Limits::default()).unwrap())
