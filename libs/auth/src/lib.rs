@@ -248,9 +248,6 @@ fn authorities(file: &str) -> Result<Vec<Certificate>, CodedError> {
     if file.is_empty() {
         return Ok(Vec::new());
     }
-    let bad = |why: String| config_error::bad("access.ca_file", format!("{file}: {why}"));
-    let bytes = std::fs::read(file).map_err(|error| bad(error.to_string()))?;
-    let text = ax_model::decode_saved_text(bytes).map_err(|error| bad(error.to_string()))?;
-    let all = Certificate::from_pem_bundle(text.as_bytes()).ok().filter(|all| !all.is_empty());
-    all.ok_or_else(|| bad("the file contains no valid PEM certificate".to_owned()))
+    ax_outgoing::read_authorities(file.as_ref())
+        .map_err(|error| config_error::bad("access.ca_file", error.to_string()))
 }

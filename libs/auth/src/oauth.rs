@@ -8,12 +8,12 @@
 use crate::settings::secure_url;
 use aws_lc_rs::digest::{SHA256, digest};
 use ax_model::{Code, CodedError, now_ms};
+use ax_outgoing::{BodyError, Retry};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{
     Certificate, RequestBuilder, StatusCode, Url,
     header::{ACCEPT, CONTENT_TYPE},
-    redirect::Policy,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -83,16 +83,10 @@ impl Client {
         redirect_uri: String,
         authorities: &[Certificate],
     ) -> Result<Self, CodedError> {
-        let http = reqwest::Client::builder()
-            .user_agent(concat!("AutomatosX/", env!("CARGO_PKG_VERSION")))
-            .redirect(Policy::none())
-            .timeout(TIMEOUT)
-            .tls_certs_merge(authorities.to_vec());
-        Ok(Self {
-            http: http.build().map_err(unreachable)?,
-            id: id.trim().to_owned(),
-            redirect_uri,
-        })
+        let http = ax_outgoing::client(|builder| {
+            builder.timeout(TIMEOUT).tls_certs_merge(authorities.to_vec())
+        });
+        Ok(Self { http: http.map_err(unreachable)?, id: id.trim().to_owned(), redirect_uri })
     }
 
     /// Returns the URL to redirect the browser to.
@@ -182,15 +176,13 @@ pub(super) async fn fetch_json(request: RequestBuilder) -> Result<Value, CodedEr
 
 /// Sends a request and reads the whole response.
 pub(super) async fn fetch(request: RequestBuilder) -> Result<Reply, CodedError> {
-    let mut response =
-        request.header(ACCEPT, "application/json").send().await.map_err(unreachable)?;
-    let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(unreachable)? {
-        body.extend_from_slice(&chunk);
-        if body.len() > MAX_BODY_BYTES {
-            return Err(failed(format!("the response is larger than {MAX_BODY_BYTES} bytes")));
-        }
-    }
+    let request = request.header(ACCEPT, "application/json");
+    let mut response = Retry::RATE_LIMITS.send(request).await.map_err(unreachable)?;
+    let body = ax_outgoing::read_body(&mut response, MAX_BODY_BYTES).await;
+    let body = body.map_err(|error| match error {
+        BodyError::Connection(error) => unreachable(error),
+        BodyError::TooLarge(limit) => failed(format!("the response is larger than {limit} bytes")),
+    })?;
     let content_type = response.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let is_jwt = content_type.unwrap_or_default().to_lowercase().starts_with("application/jwt");
     Ok(Reply { path: response.url().path().to_owned(), status: response.status(), is_jwt, body })
@@ -242,7 +234,7 @@ pub(super) fn refusal(error: &str) -> CodedError {
 
 fn sanitize_error_code(error: &str) -> &str {
     let is_code =
-        error.len() <= 40 && error.bytes().all(|it| it.is_ascii_lowercase() || it == b'_');
+        error.len() <= 40 && error.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
     if is_code { error } else { "an unknown error" }
 }
 
@@ -251,7 +243,5 @@ pub(super) fn failed(why: impl std::fmt::Display) -> CodedError {
 }
 
 fn unreachable(error: reqwest::Error) -> CodedError {
-    let error = error.without_url();
-    let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |it| it.source());
-    failed(causes.last().unwrap_or(&error))
+    failed(ax_outgoing::reason(&error))
 }

@@ -3,6 +3,7 @@
 use crate::{ApiError, Refusal, logins};
 use ax_api::Method;
 use ax_model::Code;
+use ax_outgoing::{Retry, proxy_note, reason};
 use reqwest::header::{self, HeaderMap, HeaderValue};
 use serde_json::Value;
 use std::time::Duration;
@@ -13,9 +14,6 @@ const MAX_URL_BYTES: usize = 65_534;
 /// Default read timeout. A query can run for 300 s, but its stream sends a keep-alive every 15 s.
 /// Other requests take at most 10 s.
 const MAX_SILENCE: Duration = Duration::from_secs(20);
-
-/// Maximum number of retries for a rate-limited request.
-const MAX_WAITS: usize = 3;
 
 /// An HTTP API client for one server.
 pub struct Client {
@@ -43,18 +41,14 @@ impl Client {
 
     fn with_headers(base: &str, timeout: Duration, headers: HeaderMap) -> Result<Self, ApiError> {
         let base = base.trim_end_matches('/').to_owned();
-        let client = || {
-            reqwest::Client::builder()
+        let http = ax_outgoing::client(|builder| {
+            builder
+                .redirect(Default::default())
                 .connect_timeout(Duration::from_secs(3))
                 .read_timeout(timeout)
                 .default_headers(headers.clone())
-        };
-        // Some container images have no CA certificates. Plain HTTP must still work there.
-        let http = client().build().or_else(|error| match base.starts_with("http://") {
-            true => client().tls_certs_only([]).build(),
-            false => Err(error),
         });
-        let http = http.map_err(|error| ApiError::Unusable(innermost(&error)))?;
+        let http = http.map_err(|error| ApiError::Unusable(reason(&error)))?;
         Ok(Self { base, http, timeout })
     }
 
@@ -104,12 +98,12 @@ impl Client {
         &self,
         request: reqwest::RequestBuilder,
     ) -> Result<reqwest::Response, ApiError> {
-        let response =
-            self.send_within_rate(request).await.map_err(|error| self.connection_error(&error))?;
+        let retry = Retry { max_wait: self.timeout / 4, ..Retry::RATE_LIMITS };
+        let response = retry.send(request).await.map_err(|error| self.connection_error(&error))?;
         if response.status().is_success() {
             return Ok(response);
         }
-        let status = response.status();
+        let (status, proxy) = (response.status(), proxy_note(response.url()));
         let body = response.bytes().await.unwrap_or_default();
         Err(match serde_json::from_slice::<Refusal>(&body) {
             Ok(refusal) => ApiError::Refused(Box::new(refusal)),
@@ -119,33 +113,11 @@ impl Client {
             }
             Err(_) => ApiError::Refused(Box::new(Refusal {
                 code: Code::Internal.to_string(),
-                message: format!("the server returned {status}"),
+                message: format!("the server returned {status}{proxy}"),
                 span: None,
                 hint: String::new(),
             })),
         })
-    }
-
-    /// Sends a request, retrying after a short `Retry-After` delay. Retrying is safe, because a
-    /// rate-limited request has no effect.
-    async fn send_within_rate(
-        &self,
-        request: reqwest::RequestBuilder,
-    ) -> reqwest::Result<reqwest::Response> {
-        for copy in (0..MAX_WAITS).map_while(|_| request.try_clone()) {
-            let response = copy.send().await?;
-            let seconds = response
-                .headers()
-                .get(header::RETRY_AFTER)
-                .and_then(|it| it.to_str().ok()?.parse().ok());
-            match seconds.map(Duration::from_secs) {
-                Some(wait) if response.status() == 429 && wait < self.timeout / 4 => {
-                    tokio::time::sleep(wait).await
-                }
-                _ => return Ok(response),
-            }
-        }
-        request.send().await
     }
 
     /// Converts a connection failure or read timeout into an `ApiError`.
@@ -158,18 +130,9 @@ impl Client {
         }
         ApiError::Unreachable {
             server: ax_model::without_secrets(&self.base),
-            reason: innermost(error),
+            reason: reason(error),
         }
     }
-}
-
-/// Returns the message of the root cause. The outer errors only repeat the URL.
-fn innermost(error: &dyn std::error::Error) -> String {
-    let mut reason = error;
-    while let Some(cause) = reason.source() {
-        reason = cause;
-    }
-    reason.to_string()
 }
 
 /// Returns the authorisation header for a server, from `AX_TOKEN` or the key saved by `ax login`.

@@ -39,6 +39,8 @@ pub struct Config {
     pub monitors: ax_monitors::MonitorSettings,
     /// The endpoints of embedding and chat models.
     pub models: ax_llm::ModelSettings,
+    /// Connections to code hosts, models and other outside services.
+    pub outgoing: ax_outgoing::OutgoingSettings,
     /// An authenticating reverse proxy.
     pub proxy: ProxySection,
     /// Grants of roles and repository access, by name.

@@ -2,16 +2,13 @@
 
 use crate::{HostError, Meter};
 use ax_model::{Code, now_ms};
+use ax_outgoing::{BodyError, parse_retry_after};
 use reqwest::{
     Certificate, Method, StatusCode, Url,
     header::{self, HeaderMap, HeaderValue},
-    redirect::Policy,
 };
 use serde_json::Value;
-use std::{
-    sync::Arc,
-    time::{Duration, SystemTime},
-};
+use std::{sync::Arc, time::Duration};
 use tokio::sync::Mutex;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -50,14 +47,12 @@ pub(crate) struct Answer {
 
 impl Http {
     pub fn new(api: &str, authorities: Vec<Certificate>) -> Result<Self, HostError> {
-        let client = reqwest::Client::builder()
-            .user_agent(concat!("AutomatosX/", env!("CARGO_PKG_VERSION")))
-            .redirect(Policy::none())
-            .timeout(TIMEOUT)
-            .tls_certs_merge(authorities);
+        let client = ax_outgoing::client(|builder| {
+            builder.timeout(TIMEOUT).tls_certs_merge(authorities.clone())
+        });
         let api =
             Url::parse(&format!("{api}/")).map_err(|error| HostError::failed(error.to_string()))?;
-        Ok(Self { client: Mutex::new(client.build().map_err(unreachable)?), api, meter: None })
+        Ok(Self { client: Mutex::new(client.map_err(unreachable)?), api, meter: None })
     }
 
     /// Returns a copy of this client with its own request queue.
@@ -144,15 +139,17 @@ impl Answer {
 
     /// Returns the target of the `Link` header's `next` relation (RFC 8288).
     pub fn next_link(&self) -> Option<String> {
-        let values = self.headers.get_all(header::LINK).iter().filter_map(|it| it.to_str().ok());
-        let mut links = values.flat_map(|it| it.split('<')).filter_map(|it| it.split_once('>'));
+        let values =
+            self.headers.get_all(header::LINK).iter().filter_map(|value| value.to_str().ok());
+        let mut links =
+            values.flat_map(|value| value.split('<')).filter_map(|link| link.split_once('>'));
         let is_next = |parameter: &str| {
             let relations = parameter.trim().strip_prefix("rel=").unwrap_or_default();
-            relations.trim_matches('"').split(' ').any(|it| it == "next")
+            relations.trim_matches('"').split(' ').any(|relation| relation == "next")
         };
         links
             .find(|(_, parameters)| parameters.split([';', ',']).any(is_next))
-            .map(|it| it.0.to_owned())
+            .map(|(target, _)| target.to_owned())
     }
 
     fn rate_limit(&self) -> Option<Duration> {
@@ -161,8 +158,9 @@ impl Answer {
         }
         let either = |name: &str| self.header(&format!("x-{name}")).or(self.header(name));
         let is_used_up = either("ratelimit-remaining") == Some("0");
-        let reset =
-            either("ratelimit-reset").filter(|_| is_used_up).and_then(|it| it.parse::<u64>().ok());
+        let reset = either("ratelimit-reset")
+            .filter(|_| is_used_up)
+            .and_then(|value| value.parse::<u64>().ok());
         let until_reset = reset.and_then(|at| at.checked_sub(now_ms().cast_unsigned() / 1000));
         let is_limit = is_used_up
             || self.status == StatusCode::TOO_MANY_REQUESTS
@@ -172,12 +170,14 @@ impl Answer {
     }
 
     fn retry_after(&self) -> Option<u64> {
-        parse_retry_after(self.header("retry-after")?)
+        ax_outgoing::retry_after(&self.headers).map(|wait| wait.as_secs())
     }
 
     fn checked(self, url: &Url, request: &Request<'_>) -> Result<Self, HostError> {
         let is_partial = !request.may_lack_organisations
-            && self.header("x-github-sso").is_some_and(|it| it.starts_with("partial-results"));
+            && self
+                .header("x-github-sso")
+                .is_some_and(|value| value.starts_with("partial-results"));
         let (code, meaning) = match self.status.as_u16() {
             _ if is_partial => (
                 Code::HostRefused,
@@ -199,15 +199,9 @@ impl Answer {
 
 /// Returns how long to pause after a rate-limited response, given its `Retry-After` header.
 pub fn rate_limit_wait(retry_after: Option<&str>) -> Duration {
-    let seconds = retry_after.and_then(parse_retry_after).unwrap_or(WAIT_SECONDS[0]);
+    let seconds =
+        retry_after.and_then(parse_retry_after).map_or(WAIT_SECONDS[0], |wait| wait.as_secs());
     Duration::from_secs(seconds.clamp(1, WAIT_SECONDS[1]))
-}
-
-/// Converts a `Retry-After` value, which is a number of seconds or a date, to seconds from now.
-fn parse_retry_after(given: &str) -> Option<u64> {
-    let until =
-        |at: SystemTime| at.duration_since(SystemTime::now()).unwrap_or_default().as_secs() + 1;
-    given.parse().ok().or_else(|| httpdate::parse_http_date(given).ok().map(until))
 }
 
 fn limited(wait: Duration) -> HostError {
@@ -243,21 +237,15 @@ async fn send_once(
     if let Some(body) = request.body {
         builder = builder.json(body);
     }
-    let (mut response, mut body) = (builder.send().await.map_err(unreachable)?, Vec::new());
-    while let Some(chunk) = response.chunk().await.map_err(unreachable)? {
-        body.extend_from_slice(&chunk);
-        if body.len() > MAX_BODY_BYTES {
-            return Err(HostError::failed(format!("the response exceeds {MAX_BODY_BYTES} bytes")));
-        }
-    }
+    let mut response = builder.send().await.map_err(unreachable)?;
+    let body = ax_outgoing::read_body(&mut response, MAX_BODY_BYTES).await;
+    let body = body.map_err(|error| match error {
+        BodyError::Connection(error) => unreachable(error),
+        BodyError::TooLarge(_) => HostError::failed(error.to_string()),
+    })?;
     Ok(Answer { status: response.status(), headers: response.headers().clone(), body })
 }
 
 fn unreachable(error: reqwest::Error) -> HostError {
-    let error = error.without_url();
-    let mut cause: &dyn std::error::Error = &error;
-    while let Some(deeper) = cause.source() {
-        cause = deeper;
-    }
-    HostError::failed(format!("the host cannot be reached: {cause}"))
+    HostError::failed(format!("the host cannot be reached: {}", ax_outgoing::reason(&error)))
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     Chat, Message, Reply,
-    chat::{count, text},
+    conversation::{count, text},
 };
 use serde_json::{Value, json};
 

@@ -1,14 +1,13 @@
 //! One streamed turn of a conversation, in either protocol.
 
 use crate::{
-    ChatApi, Models, anthropic,
+    Chat, ChatApi, Models, Reply, anthropic,
     http::{Counted, MAX_RESPONSE_BYTES, failed, send, with_bearer},
     openai,
 };
 use ax_common::sse::SseParser;
 use ax_model::CodedError;
-use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use serde_json::Value;
 use tokio::sync::mpsc::UnboundedSender;
 
 const RETRIES: u32 = 2;
@@ -17,75 +16,10 @@ const BYTES_PER_TOKEN: usize = 3;
 /// A high estimate, to stop an endpoint that ignores the limit on output.
 const MAX_BYTES_PER_TOKEN: u64 = 8;
 
-/// The conversation so far.
-#[derive(Debug, Default)]
-pub struct Chat {
-    /// The system prompt.
-    pub system: String,
-    /// The messages, oldest first.
-    pub messages: Vec<Message>,
-    /// The tools that the model may call.
-    pub tools: Vec<ToolSpec>,
-}
-
-/// A message in a conversation.
-#[derive(Debug)]
-pub enum Message {
-    /// The user's text.
-    User(String),
-    /// The model's text, and its tool calls with their results.
-    ToolUse(String, Vec<(ToolCall, String)>),
-}
-
-/// The description of a tool.
-#[derive(Debug, Clone)]
-pub struct ToolSpec {
-    /// Its name.
-    pub name: String,
-    /// Its purpose.
-    pub description: String,
-    /// The JSON Schema of its arguments.
-    pub schema: Value,
-}
-
-/// A model's request to call a tool.
-#[derive(Debug, Clone, Default)]
-pub struct ToolCall {
-    /// The ID that the result must refer to.
-    pub id: String,
-    /// The tool's name.
-    pub name: String,
-    /// The arguments, which should be JSON.
-    pub arguments: String,
-}
-
-/// A model's turn.
-#[derive(Debug, Default)]
-pub struct Reply {
-    /// All of its text.
-    pub text: String,
-    /// Its tool calls, by their position in the reply.
-    pub calls: BTreeMap<u64, ToolCall>,
-    /// The number of input tokens, estimated if the endpoint does not report it.
-    pub input_tokens: u64,
-    /// The number of output tokens, estimated in the same way.
-    pub output_tokens: u64,
-    /// Whether it ended at the limit on output.
-    pub is_truncated: bool,
-    pub(crate) is_finished: bool,
-}
-
 impl Chat {
     /// Estimates the number of input tokens.
     pub fn num_tokens(&self) -> u64 {
         (openai::body(self, "", 0).to_string().len() / BYTES_PER_TOKEN) as u64
-    }
-}
-
-impl ToolCall {
-    /// Returns the arguments as an object, which is empty if they are invalid.
-    pub fn object(&self) -> Value {
-        serde_json::from_str(&self.arguments).ok().filter(Value::is_object).unwrap_or(json!({}))
     }
 }
 
@@ -169,7 +103,7 @@ impl Models {
 
     fn apply(&self, data: &str, reply: &mut Reply) -> Result<(), CodedError> {
         let Some(event) =
-            serde_json::from_str::<Value>(data).ok().filter(|it| it["error"].is_null())
+            serde_json::from_str::<Value>(data).ok().filter(|event| event["error"].is_null())
         else {
             tracing::warn!(event = format!("{data:.500}"), "a model's response failed");
             return Err(failed("failed in the middle of its response"));
@@ -180,13 +114,4 @@ impl Models {
         }
         Ok(())
     }
-}
-
-pub(crate) fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-/// Reads a count. The bound keeps sums of counts from overflowing.
-pub(crate) fn count(value: &Value) -> u64 {
-    value.as_u64().unwrap_or_default().min(u32::MAX.into())
 }

@@ -2,21 +2,17 @@
 
 use crate::Models;
 use ax_model::{Code, CodedError};
-use reqwest::{Client, RequestBuilder, Response, Url, header::RETRY_AFTER, redirect::Policy};
+use ax_outgoing::Retry;
+use reqwest::{RequestBuilder, Response, Url};
 use std::time::Duration;
 
 pub(crate) const MAX_RESPONSE_BYTES: usize = 16 << 20;
-const MAX_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 impl Models {
     /// Starts a POST request to `route`, such as `embeddings`.
     pub(crate) async fn post(&self, base: &str, route: &str) -> Result<RequestBuilder, CodedError> {
-        // A redirect could send code to a host that the operator did not choose.
-        let builder = Client::builder()
-            .user_agent(concat!("AutomatosX/", env!("CARGO_PKG_VERSION")))
-            .redirect(Policy::none());
-        let client =
-            self.client.get_or_try_init(|| async { builder.build() }).await.map_err(unreachable)?;
+        let build = || async { ax_outgoing::client(|builder| builder) };
+        let client = self.client.get_or_try_init(build).await.map_err(unreachable)?;
         Ok(client.post(route_url(base, route).ok_or_else(|| failed("has an invalid URL"))?))
     }
 }
@@ -38,33 +34,28 @@ pub(crate) fn with_bearer(request: RequestBuilder, key: &str) -> RequestBuilder 
 }
 
 /// Sends a request, and repeats it up to `retries` times while the endpoint is overloaded.
-pub(crate) async fn send(
-    request: RequestBuilder,
-    mut retries: u32,
-) -> Result<Response, CodedError> {
-    loop {
-        let attempt = request.try_clone().ok_or_else(|| failed("has an invalid key"))?;
-        let mut response = attempt.send().await.map_err(unreachable)?;
-        let status = response.status();
-        if status.is_success() {
-            return Ok(response);
-        }
-        let seconds =
-            response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
-        let delay = Duration::from_secs(seconds.unwrap_or(1));
-        if retries == 0 || delay > MAX_RETRY_DELAY || !matches!(status.as_u16(), 429 | 503 | 529) {
-            let body = response.chunk().await.ok().flatten().unwrap_or_default();
-            let body = format!("{:.500}", String::from_utf8_lossy(&body));
-            tracing::warn!(%status, body, "a model's endpoint returned an error");
-            return Err(failed(&format!("returned HTTP {status}")));
-        }
-        retries -= 1;
-        tokio::time::sleep(delay).await;
+pub(crate) async fn send(request: RequestBuilder, retries: u32) -> Result<Response, CodedError> {
+    let retry = Retry {
+        times: retries,
+        statuses: &[429, 503, 529],
+        default_wait: Some(Duration::from_secs(1)),
+        max_wait: Duration::from_secs(10),
+    };
+    let mut response = retry.send(request).await.map_err(|error| {
+        if error.is_builder() { failed("has an invalid key") } else { unreachable(error) }
+    })?;
+    let status = response.status();
+    if status.is_success() {
+        return Ok(response);
     }
+    let body = response.chunk().await.ok().flatten().unwrap_or_default();
+    let body = format!("{:.500}", String::from_utf8_lossy(&body));
+    tracing::warn!(%status, body, "a model's endpoint returned an error");
+    Err(failed(&format!("returned HTTP {status}")))
 }
 
 fn unreachable(error: reqwest::Error) -> CodedError {
-    tracing::warn!(error = ?error.without_url(), "cannot reach a model's endpoint");
+    tracing::warn!(error = ax_outgoing::reason(&error), "cannot reach a model's endpoint");
     failed("is unreachable")
 }
 

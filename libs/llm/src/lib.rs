@@ -5,12 +5,13 @@
 
 mod anthropic;
 mod chat;
+mod conversation;
 mod embeddings;
 mod http;
 mod openai;
 mod settings;
 
-pub use chat::{Chat, Message, Reply, ToolCall, ToolSpec};
+pub use conversation::{Chat, Message, Reply, ToolCall, ToolSpec};
 pub use embeddings::Comparison;
 pub use settings::{ChatApi, ModelSettings};
 
@@ -60,7 +61,7 @@ impl Models {
     /// Checks whether a repository's content may be sent to a model.
     pub fn allows(&self, repo: &str) -> bool {
         self.settings.exclude.is_empty()
-            || self.excluded.as_ref().is_some_and(|it| !it.is_match(repo.as_bytes()))
+            || self.excluded.as_ref().is_some_and(|globs| !globs.is_match(repo.as_bytes()))
     }
 
     /// Reserves room for one conversation, unless the node already has too many.

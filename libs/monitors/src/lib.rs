@@ -15,6 +15,6 @@ mod signature;
 pub use feed::atom_feed;
 pub use notice::Notice;
 pub use queue::{Courier, deliver_events};
-pub use sender::Sender;
+pub use sender::{SendError, Sender};
 pub use settings::{MonitorSettings, redacted_address};
 pub use signature::new_secret;

@@ -2,7 +2,8 @@
 //! HTTPS on port 443. A host with an explicit port also allows plain HTTP.
 
 use crate::interface::Response;
-use reqwest::{Client, Url, redirect};
+use ax_outgoing::{read_body, reason};
+use reqwest::{Client, Url};
 use std::{sync::OnceLock, time::Instant};
 
 /// Checks whether `text` is a host in the normalised form that [`allowed`] compares.
@@ -34,40 +35,14 @@ pub(crate) fn allowed(url: &str, hosts: &[String]) -> Result<Url, String> {
 /// Sends a GET request. Redirects are not followed, because they could lead to any host.
 pub(crate) async fn get(url: &str, max_bytes: u64, deadline: Instant) -> Result<Response, String> {
     static CLIENT: OnceLock<Option<Client>> = OnceLock::new();
-    let client =
-        CLIENT.get_or_init(|| client(|| Client::builder().redirect(redirect::Policy::none())).ok());
+    let client = CLIENT.get_or_init(|| ax_outgoing::client(|builder| builder).ok());
     let request = client.as_ref().ok_or("the HTTP client could not be created")?.get(url);
     let response = request.timeout(deadline.saturating_duration_since(Instant::now())).send().await;
-    let response = response.map_err(reason)?;
+    let mut response = response.map_err(|error| reason(&error))?;
     let status = response.status().as_u16();
-    let body = read_response_body(response, max_bytes as usize).await?;
+    let body =
+        read_body(&mut response, max_bytes as usize).await.map_err(|error| error.to_string())?;
     Ok(Response { status, body: String::from_utf8_lossy(&body).into_owned() })
-}
-
-/// Builds a client. If the system has no CA certificates, plain HTTP still works.
-pub(crate) fn client(builder: impl Fn() -> reqwest::ClientBuilder) -> Result<Client, String> {
-    builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(reason)
-}
-
-pub(crate) async fn read_response_body(
-    mut response: reqwest::Response,
-    max_bytes: usize,
-) -> Result<Vec<u8>, String> {
-    let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(reason)? {
-        if body.len() + chunk.len() > max_bytes {
-            return Err(format!("the response exceeds {max_bytes} bytes"));
-        }
-        body.extend_from_slice(&chunk);
-    }
-    Ok(body)
-}
-
-/// Returns the message of the root cause. The outer errors only repeat the URL.
-pub(crate) fn reason(error: reqwest::Error) -> String {
-    let error = error.without_url();
-    let chain = std::iter::successors(Some(&error as &dyn std::error::Error), |it| it.source());
-    chain.last().map(ToString::to_string).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -97,7 +72,7 @@ mod tests {
         ] {
             assert!(allowed(url, &hosts).is_err(), "{url}");
         }
-        assert!(hosts.iter().all(|it| is_host(it)));
+        assert!(hosts.iter().all(|host| is_host(host)));
         assert!(
             !["", "*.example", "A.example", "https://a.example", "a.example/x"]
                 .into_iter()

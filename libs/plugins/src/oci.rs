@@ -2,8 +2,9 @@
 //! and the signature is in the manifest's annotations. This needs only four requests from the OCI
 //! distribution specification, plus token authentication.
 
-use crate::{MAX_PACKAGE_BYTES, Package, Signature, http, invalid, package::sha256_hex};
+use crate::{MAX_PACKAGE_BYTES, Package, Signature, invalid, package::sha256_hex};
 use ax_model::{Code, CodedError};
+use ax_outgoing::{Retry, read_body};
 use bytes::Bytes;
 use reqwest::{
     Client, Method, Response, StatusCode, Url,
@@ -42,17 +43,20 @@ impl Remote {
             )
         };
         let (host, rest) =
-            address.strip_prefix("oci://").and_then(|it| it.split_once('/')).ok_or_else(bad)?;
-        let (tagged, digest) = rest.split_once('@').map_or((rest, None), |it| (it.0, Some(it.1)));
-        let (name, tag) = tagged.split_once(':').map_or((tagged, None), |it| (it.0, Some(it.1)));
+            address.strip_prefix("oci://").and_then(|rest| rest.split_once('/')).ok_or_else(bad)?;
+        let (tagged, digest) =
+            rest.split_once('@').map_or((rest, None), |(tagged, digest)| (tagged, Some(digest)));
+        let (name, tag) =
+            tagged.split_once(':').map_or((tagged, None), |(name, tag)| (name, Some(tag)));
         let is_plain = |text: &str, more: &str| {
             text.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c) || more.contains(c))
         };
         // Only SHA-256 digests can be verified, so reject other algorithms.
-        let is_sha256 = |it: &str| it.strip_prefix("sha256:").is_some_and(|it| is_plain(it, ""));
+        let is_sha256 =
+            |digest: &str| digest.strip_prefix("sha256:").is_some_and(|text| is_plain(text, ""));
         if !is_plain(host, ":[]")
             || !is_plain(name, "/")
-            || !tag.is_none_or(|it| is_plain(it, ""))
+            || !tag.is_none_or(|text| is_plain(text, ""))
             || !digest.is_none_or(is_sha256)
         {
             return Err(bad());
@@ -60,12 +64,11 @@ impl Remote {
         let reference = digest.or(tag).map(str::to_owned);
         let is_local = matches!(host.split(':').next(), Some("localhost" | "127.0.0.1"));
         let base = format!("http{}://{host}/v2/{name}/", if is_local { "" } else { "s" });
-        let client = http::client(|| {
-            Client::builder()
-                .connect_timeout(Duration::from_secs(10))
-                .read_timeout(Duration::from_secs(120))
+        // Registries redirect downloads to their storage.
+        let client = ax_outgoing::client(|builder| {
+            builder.redirect(Default::default()).read_timeout(Duration::from_secs(120))
         });
-        let (base, client) = (Url::parse(&base).map_err(|_| bad())?, client.map_err(failed)?);
+        let (base, client) = (Url::parse(&base).map_err(|_| bad())?, client.map_err(unreachable)?);
         Ok(Self {
             host: host.to_owned(),
             credentials: None,
@@ -128,10 +131,10 @@ impl Remote {
         name: &str,
         max_bytes: usize,
     ) -> Result<Vec<u8>, CodedError> {
-        let response = self
+        let mut response = self
             .send(Method::GET, self.url(&format!("{kind}/{name}"))?, MANIFEST, Bytes::new())
             .await?;
-        let bytes = http::read_response_body(response, max_bytes).await.map_err(failed)?;
+        let bytes = read_body(&mut response, max_bytes).await.map_err(failed)?;
         match name.strip_prefix("sha256:").is_none_or(|digest| digest == sha256_hex(&bytes)) {
             true => Ok(bytes),
             false => Err(invalid(format!(
@@ -147,7 +150,7 @@ impl Remote {
         let begun =
             self.send(Method::POST, self.url("blobs/uploads/")?, binary, Bytes::new()).await?;
         let mut url = self.url(
-            begun.headers().get(LOCATION).and_then(|it| it.to_str().ok()).unwrap_or_default(),
+            begun.headers().get(LOCATION).and_then(|value| value.to_str().ok()).unwrap_or_default(),
         )?;
         url.query_pairs_mut().append_pair("digest", &digest);
         self.send(Method::PUT, url, binary, bytes).await?;
@@ -181,15 +184,17 @@ impl Remote {
             {
                 request = request.header(AUTHORIZATION, authorization);
             }
-            let response = request.send().await.map_err(|error| failed(http::reason(error)))?;
+            let response = Retry::RATE_LIMITS.send(request).await.map_err(unreachable)?;
             // Only accept challenges from the registry itself, because a challenge decides where
             // the credentials are sent.
             let is_own = response.url().origin() == self.base.origin();
             match response.status() {
                 status if status.is_success() => return Ok(response),
                 StatusCode::UNAUTHORIZED if is_own && std::mem::take(&mut is_first) => {
-                    let challenge =
-                        response.headers().get(WWW_AUTHENTICATE).and_then(|it| it.to_str().ok());
+                    let challenge = response
+                        .headers()
+                        .get(WWW_AUTHENTICATE)
+                        .and_then(|value| value.to_str().ok());
                     self.authorization = self.answer(challenge.unwrap_or_default()).await?;
                 }
                 status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => {
@@ -208,10 +213,11 @@ impl Remote {
     }
 
     async fn answer(&self, challenge: &str) -> Result<Option<String>, CodedError> {
-        let basic = self.credentials.as_ref().map(|it| format!("Basic {it}"));
+        let basic = self.credentials.as_ref().map(|login| format!("Basic {login}"));
         let part = |name: &str| challenge.split_once(&format!("{name}=\""))?.1.split('"').next();
         let is_bearer = challenge.to_ascii_lowercase().starts_with("bearer");
-        let Some(mut url) = part("realm").filter(|_| is_bearer).and_then(|it| Url::parse(it).ok())
+        let Some(mut url) =
+            part("realm").filter(|_| is_bearer).and_then(|realm| Url::parse(realm).ok())
         else {
             return Ok(basic);
         };
@@ -222,10 +228,10 @@ impl Remote {
         let request = basic
             .into_iter()
             .filter(|_| is_safe)
-            .fold(self.client.get(url), |request, it| request.header(AUTHORIZATION, it));
-        let response = request.send().await.map_err(|error| failed(http::reason(error)))?;
+            .fold(self.client.get(url), |request, basic| request.header(AUTHORIZATION, basic));
+        let mut response = Retry::RATE_LIMITS.send(request).await.map_err(unreachable)?;
         let body: Value = serde_json::from_slice(
-            &http::read_response_body(response, MAX_JSON_BYTES).await.map_err(failed)?,
+            &read_body(&mut response, MAX_JSON_BYTES).await.map_err(failed)?,
         )
         .unwrap_or_default();
         Ok(body["token"]
@@ -235,7 +241,11 @@ impl Remote {
     }
 }
 
-fn failed(why: String) -> CodedError {
+fn unreachable(error: reqwest::Error) -> CodedError {
+    failed(ax_outgoing::reason(&error))
+}
+
+fn failed(why: impl std::fmt::Display) -> CodedError {
     CodedError::new(Code::PluginUnavailable, format!("cannot access the registry: {why}"))
 }
 
@@ -244,7 +254,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_names_one_host_and_a_digest_that_is_checked() {
+    fn address_with_an_ambiguous_host_or_unsupported_digest_is_rejected() {
         let read = |address: &str| {
             let remote = Remote::new(&format!("oci://{address}")).ok()?;
             Some(format!("{} {}", remote.base, remote.reference.unwrap_or_default()))

@@ -57,6 +57,9 @@ pub fn run(args: &ConfigArgs) -> ExitCode {
 fn check_more(config: &Config) -> Result<(), CodedError> {
     check_filter(config)?;
     check_certificates(config)?;
+    if Path::new(&config.outgoing.ca_file).exists() {
+        config.outgoing.install()?;
+    }
     check_ranking(&config.query.ranking_file)
 }
 

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use ax_auth::Gate;
 use ax_cluster::monitors::{Event, Monitor, Target};
 use ax_model::CodedError;
-use ax_monitors::{Courier, MonitorSettings, Notice, Sender};
+use ax_monitors::{Courier, MonitorSettings, Notice, SendError, Sender};
 use ax_revisions::MonitorQueries;
 use std::{sync::Arc, time::Duration};
 
@@ -47,7 +47,7 @@ impl Courier for NodeCourier {
         Ok(Some(Notice::new(monitor, event, found, &self.gate.address(""))))
     }
 
-    async fn send(&self, target: &Target, notice: &Notice) -> Result<(), String> {
+    async fn send(&self, target: &Target, notice: &Notice) -> Result<(), SendError> {
         self.sender.send(target, notice).await
     }
 }

@@ -18,7 +18,7 @@ use ax_cluster::{
 };
 use ax_invariants::{Violation, violation};
 use ax_model::CodedError;
-use ax_monitors::{Courier, Notice, deliver_events};
+use ax_monitors::{Courier, Notice, SendError, deliver_events};
 use ax_proto::search::SearchOptions;
 use ax_query_node::QueryNode;
 use ax_search::search::Searcher;
@@ -122,10 +122,10 @@ impl Courier for UnreliableTarget {
         Ok(Some(Notice::new(monitor, event, None, "")))
     }
 
-    async fn send(&self, _: &Target, Notice { event, .. }: &Notice) -> Result<(), String> {
+    async fn send(&self, _: &Target, Notice { event, .. }: &Notice) -> Result<(), SendError> {
         pause(random::millis(0..=500)).await;
         if random::chance(15) {
-            return Err("the target is unavailable".to_owned());
+            return Err("the target is unavailable".to_owned().into());
         }
         trace::count("monitor events");
         world().commits.delivered.entry(event.commit.clone()).or_default().insert(event.id.clone());

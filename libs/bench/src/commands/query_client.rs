@@ -132,14 +132,16 @@ impl QueryClient {
         longest: Duration,
         headers: HeaderMap,
     ) -> Result<Self, PerfError> {
-        let http = reqwest::Client::builder()
-            .default_headers(ax_client::credentials(base))
-            .default_headers(headers)
-            .no_proxy()
-            .connect_timeout(Duration::from_secs(3))
-            .timeout(longest + GRACE)
-            .build()
-            .map_err(|error| PerfError::Other(error.to_string()))?;
+        let http = ax_outgoing::client(|builder| {
+            builder
+                .redirect(Default::default())
+                .default_headers(ax_client::credentials(base))
+                .default_headers(headers.clone())
+                .no_proxy()
+                .connect_timeout(Duration::from_secs(3))
+                .timeout(longest + GRACE)
+        })
+        .map_err(|error| PerfError::Other(error.to_string()))?;
         Ok(Self { base: base.trim_end_matches('/').to_owned(), http })
     }
 

@@ -116,9 +116,9 @@ impl Shared {
             LogError::Unavailable(format!("cannot fetch a token from {url}: {reason}"))
         };
         let request = self.http.post(url).basic_auth(client, Some(secret)).form(&form);
-        let answer = request.send().await.map_err(|error| failed(innermost(&error)))?;
+        let answer = request.send().await.map_err(|error| failed(ax_outgoing::reason(&error)))?;
         let status = answer.status();
-        let body = answer.bytes().await.map_err(|error| failed(innermost(&error)))?;
+        let body = answer.bytes().await.map_err(|error| failed(ax_outgoing::reason(&error)))?;
         if matches!(status.as_u16(), 400 | 401 | 403 | 404) {
             let said = String::from_utf8_lossy(&body[..body.len().min(200)]).into_owned();
             return Err(LogError::Misconfigured(format!(
@@ -148,22 +148,11 @@ async fn keep(shared: Weak<Shared>, mut life: Duration) {
 }
 
 fn client(config: &TokenConfig) -> Result<reqwest::Client, LogError> {
-    let misconfigured = |reason: String| LogError::Misconfigured(reason);
-    let mut client = reqwest::Client::builder().timeout(FETCH_WITHIN);
-    if let Some(file) = &config.ca_file {
-        let named = |error: String| misconfigured(format!("{}: {error}", file.display()));
-        let bytes = std::fs::read(file).map_err(|error| named(error.to_string()))?;
-        let found = reqwest::Certificate::from_pem_bundle(&bytes);
-        client = client.tls_certs_merge(found.map_err(|error| named(error.to_string()))?);
-    }
-    client.build().map_err(|error| misconfigured(innermost(&error)))
-}
-
-/// Returns the message of the root cause. The outer errors only repeat the URL.
-fn innermost(error: &dyn std::error::Error) -> String {
-    let mut reason = error;
-    while let Some(cause) = reason.source() {
-        reason = cause;
-    }
-    reason.to_string()
+    let authorities = config.ca_file.as_deref().map(ax_outgoing::read_authorities).transpose();
+    let authorities = authorities.map_err(|error| LogError::Misconfigured(error.to_string()))?;
+    ax_outgoing::client(|builder| {
+        let builder = builder.redirect(Default::default()).timeout(FETCH_WITHIN);
+        builder.tls_certs_merge(authorities.iter().flatten().cloned())
+    })
+    .map_err(|error| LogError::Misconfigured(ax_outgoing::reason(&error)))
 }

@@ -144,7 +144,7 @@ impl Connections {
             return Ok(());
         }
         let authorities =
-            self.config.ca_file.as_deref().map(ax_git::source::read_authorities).transpose();
+            self.config.ca_file.as_deref().map(ax_outgoing::read_authorities).transpose();
         let authorities = authorities
             .map_err(|error| CodedError::new(Code::ConfigUnreadable, error.to_string()))?;
         let mut client =

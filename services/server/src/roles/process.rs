@@ -38,6 +38,7 @@ where
         let node = if config.cluster.node.is_empty() { name } else { &config.cluster.node };
         let telemetry = Telemetry::install(&config.telemetry, name, node)
             .map_err(|error| bad_telemetry(&error))?;
+        config.outgoing.install()?;
         super::parser_crashes::install(&config);
         tokio::spawn(protection::watch_certificate_expiry(config.clone()).boxed());
         let shutdown = shutdown::on_signal()

@@ -62,11 +62,12 @@ pub(crate) async fn watch_certificate_expiry(config: Config) {
 
 /// Returns the certificate files that are read only at startup, so renewal requires a restart.
 fn read_once(config: &Config) -> Vec<&str> {
-    let files: [&str; 5] = [
+    let files: [&str; 6] = [
         &config.changes.ca_file,
         &config.changes.certificate_file,
         &config.coordination.ca_file,
         &config.coordination.certificate_file,
+        &config.outgoing.ca_file,
         &config.telemetry.ca_file,
     ];
     files.into_iter().filter(|file| !file.is_empty()).collect()

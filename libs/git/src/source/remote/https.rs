@@ -1,20 +1,20 @@
 //! Configures the HTTP client, including trusted certificates and timeouts.
 
 use super::{Access, http_config::HttpConfig};
+use ax_outgoing::{read_authorities, shared_authorities};
 use gix::{
     bstr::ByteSlice,
     protocol::transport::client::blocking_io::http::{self, options::FollowRedirects},
     sec::identity::Account,
 };
 use reqwest::{
-    Certificate, NoProxy, Proxy,
+    NoProxy, Proxy,
     blocking::{ClientBuilder, Response},
     header::{HeaderMap, HeaderName, HeaderValue, LOCATION, RETRY_AFTER},
     redirect::Policy,
 };
 use std::{
     io,
-    path::Path,
     sync::{Arc, Mutex},
 };
 
@@ -35,7 +35,7 @@ pub fn options(
     let own = HttpConfig::of(repo.config_snapshot().plumbing(), url, is_foreign);
     options.extra_headers = own.headers;
     options.proxy = own.proxy.or(options.proxy);
-    let mut authorities = Vec::new();
+    let mut authorities = shared_authorities();
     for file in [access.ca_file.as_deref(), options.ssl_ca_info.as_deref()].into_iter().flatten() {
         authorities.extend(read_authorities(file).map_err(gix::Error::from_error)?);
     }
@@ -135,39 +135,4 @@ fn proxy(options: &http::Options) -> io::Result<Option<Proxy>> {
     })?;
     let direct = options.no_proxy.as_deref().and_then(NoProxy::from_string);
     Ok(Some(proxy.no_proxy(direct)))
-}
-
-/// Reads the CA certificates from a PEM file.
-pub fn read_authorities(file: &Path) -> io::Result<Vec<Certificate>> {
-    let wrong = |reason: String| {
-        let reason = format!("cannot load certificates from {}: {reason}", file.display());
-        io::Error::other(reason)
-    };
-    let pem = std::fs::read(file).map_err(|error| wrong(error.to_string()))?;
-    // Comments between the certificates may use any encoding.
-    let pem = ax_model::decode_saved_text(pem.clone()).map_or(pem, String::into_bytes);
-    let found = Certificate::from_pem_bundle(&pem).map_err(|error| wrong(error.to_string()))?;
-    if found.is_empty() {
-        return Err(wrong("the file contains no PEM certificates".to_owned()));
-    }
-    Ok(found)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// A byte order mark does not hide the first certificate.
-    #[test]
-    fn certificates_are_read_as_editors_save_them() {
-        let certificate = "-----BEGIN CERTIFICATE-----\r\nAAAA\r\n-----END CERTIFICATE-----\r\n";
-        let two = format!("{certificate}# caf\u{e9}\r\n{certificate}");
-        let older = two.chars().map(|c| c as u8).collect(); // a comment in ISO 8859-1
-        for saved in [format!("\u{feff}{two}").into_bytes(), two.into_bytes(), older] {
-            let folder = tempfile::tempdir().unwrap();
-            let file = folder.path().join("ca.pem");
-            std::fs::write(&file, &saved).unwrap();
-            assert_eq!(read_authorities(&file).unwrap().len(), 2, "{saved:?}");
-        }
-    }
 }

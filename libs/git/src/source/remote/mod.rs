@@ -19,7 +19,6 @@ mod ssh;
 mod unpack;
 
 pub(super) use credentials::is_same_server;
-pub use https::read_authorities;
 pub use mirror::Mirror;
 
 pub use account::HostAccount;

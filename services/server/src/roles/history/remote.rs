@@ -22,9 +22,10 @@ const AWAY: &str = "ingest is unreachable at `query.history_urls`";
 /// Returns history backed by the ingest processes in `query.history_urls`, if there are any.
 pub fn remote(config: &Config) -> Option<Arc<dyn History>> {
     let urls = Some(config.query.history_urls.clone()).filter(|urls| !urls.is_empty())?;
-    let client =
-        || reqwest::Client::builder().no_proxy().connect_timeout(CONNECT_TIMEOUT).timeout(TIMEOUT);
-    let http = client().build().or_else(|_| client().tls_certs_only([]).build()).ok()?;
+    let http = ax_outgoing::client(|builder| {
+        builder.no_proxy().connect_timeout(CONNECT_TIMEOUT).timeout(TIMEOUT)
+    })
+    .ok()?;
     // An unusable certificate is reported when the query node starts.
     let certificates = crate::roles::protection::peer_certificates(config).ok().flatten();
     Some(Arc::new(Remote { urls, certificates, token: token(config).unwrap_or_default(), http }))
