@@ -1,54 +1,14 @@
 //! Records for code host connections. Query nodes write operators' requests. Ingest carries them
 //! out and backs the records up to the object store.
 
-use crate::{
-    Cluster, Member, Record, Role, level,
-    replication::{Replicated, next_number},
-};
+use crate::{Cluster, Member, Role, level, replication::next_number};
 use ax_api::connections::CONNECTION_TASK_MS;
 use ax_coordination::Expect;
 use ax_model::{Code, CodedError, now_ms};
-use ax_proto::connections::{
-    Connection, ConnectionEvents, ConnectionRequest, ConnectionState, ConnectionTask,
-};
+use ax_proto::connections::{Connection, ConnectionRequest, ConnectionTask};
 
 /// Maximum number of tasks in the coordination store.
 const MAX_TASKS: usize = 32;
-
-impl Record for Connection {
-    const PREFIX: &'static str = "connections/";
-    fn id(&self) -> String {
-        self.name.clone()
-    }
-}
-
-impl Replicated for Connection {
-    const KIND: &'static str = "connections";
-    fn number(&self) -> u64 {
-        self.number
-    }
-}
-
-impl Record for ConnectionState {
-    const PREFIX: &'static str = "connection-states/";
-    fn id(&self) -> String {
-        self.name.clone()
-    }
-}
-
-impl Record for ConnectionEvents {
-    const PREFIX: &'static str = "connection-events/";
-    fn id(&self) -> String {
-        self.name.clone()
-    }
-}
-
-impl Record for ConnectionTask {
-    const PREFIX: &'static str = "connection-tasks/";
-    fn id(&self) -> String {
-        self.id.clone()
-    }
-}
 
 impl Cluster {
     /// Returns the members. Fails if any is so old that it would drop the connection field from a

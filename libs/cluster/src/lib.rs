@@ -19,6 +19,7 @@ mod lock;
 mod membership;
 pub mod monitors;
 mod record;
+mod record_table;
 pub mod replication;
 mod submit;
 mod table;
@@ -35,6 +36,7 @@ pub use lock::Lock;
 pub use membership::Membership;
 
 pub use record::{ELECTION_KEY, Record, SCHEDULED_JOB, role_name, shard_key};
+pub use record_table::{SnapshotField, SnapshotVisitor, visit_snapshot_fields};
 pub use table::{Rows, Table};
 
 pub use ax_coordination::UsageWatch;

@@ -238,7 +238,7 @@ async fn restore_settings(
     for plugins in current.iter().chain(&snapshot.settings) {
         notes.extend(settings::restore_plugins(from, plugins, to).await?);
     }
-    settings::restore_access(restored, to).await?;
+    settings::restore_records(restored, to).await?;
     if !is_own && (!restored.grants.is_empty() || !restored.keys.is_empty()) {
         notes.push(
             "Grants and keys were restored from the snapshot. Repeat any later revocations."

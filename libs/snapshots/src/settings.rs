@@ -6,17 +6,15 @@
 //! removed.
 
 use crate::schedule;
-use ax_cluster::monitors::{Monitor, SavedSearch, TargetKind};
 use ax_cluster::{
-    Connection,
+    Connection, SnapshotField, SnapshotVisitor,
     jobs::Schedule,
+    monitors::Monitor,
     replication::{Replicated, read_all, write_to},
+    visit_snapshot_fields,
 };
 use ax_model::{Code, CodedError};
-use ax_proto::{
-    access::{ApiKey, NamedGrant, Person, RepositorySet},
-    cluster::SnapshotSettings,
-};
+use ax_proto::cluster::SnapshotSettings;
 use ax_store::Store;
 use bytes::Bytes;
 use futures::{TryStreamExt, stream};
@@ -39,31 +37,26 @@ pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, CodedError> 
     connections.retain(|connection| !connection.removed && !connection.declared);
     let mut connections_with_token = Vec::new();
     for Connection { name, settings, .. } in &mut connections {
-        if settings.as_mut().is_some_and(|it| !std::mem::take(&mut it.token).is_empty()) {
+        if settings.as_mut().is_some_and(|given| !std::mem::take(&mut given.token).is_empty()) {
             connections_with_token.push(name.clone());
         }
     }
     // A component is stored before the catalogue that references it, so listing them after reading
     // the catalogue finds them all.
-    let mut monitors = read_all::<Monitor>(store, u64::MAX).await?;
-    monitors.iter_mut().for_each(remove_secrets);
     let mut components = store.component_digests().await?;
     let named = String::from_utf8_lossy(&catalogue);
     components.retain(|digest| named.contains(digest));
+    let mut records = SaveRecords { store, settings: SnapshotSettings::default() };
+    visit_snapshot_fields(&mut records).await?;
     Ok(SnapshotSettings {
         catalogue_number,
         catalogue,
         components,
-        grants: encode(&read_all::<NamedGrant>(store, u64::MAX).await?),
-        keys: encode(&read_all::<ApiKey>(store, u64::MAX).await?),
-        people: encode(&read_all::<Person>(store, u64::MAX).await?),
-        sets: encode(&read_all::<RepositorySet>(store, u64::MAX).await?),
-        monitors: encode(&monitors),
-        saved_searches: encode(&read_all::<SavedSearch>(store, u64::MAX).await?),
         connections: encode(&connections),
         connections_with_token,
         schedule: schedule::read(store).await?.unwrap_or_default().encode_to_vec().into(),
         scip_uploads: encode(&crate::scip::read(store).await?),
+        ..records.settings
     })
 }
 
@@ -113,17 +106,12 @@ pub(crate) async fn restore_plugins(
     Ok(notes)
 }
 
-/// Restores the grants, keys, users and repository sets.
-pub(crate) async fn restore_access(
+/// Restores the records that have their own field, such as grants, keys and monitors.
+pub(crate) async fn restore_records(
     settings: &SnapshotSettings,
     to: &Store,
 ) -> Result<(), CodedError> {
-    write_all(to, decode::<NamedGrant>(&settings.grants)?).await?;
-    write_all(to, decode::<ApiKey>(&settings.keys)?).await?;
-    write_all(to, decode::<RepositorySet>(&settings.sets)?).await?;
-    write_all(to, decode::<Monitor>(&settings.monitors)?).await?;
-    write_all(to, decode::<SavedSearch>(&settings.saved_searches)?).await?;
-    write_all(to, decode::<Person>(&settings.people)?).await
+    visit_snapshot_fields(&mut RestoreRecords { store: to, settings: settings.clone() }).await
 }
 
 /// Checks whether there are any monitors that have not been removed.
@@ -168,6 +156,41 @@ pub(crate) async fn write_all<R: Replicated>(
     stream::iter(records.into_iter().map(Ok)).try_for_each_concurrent(AT_ONCE, write).await
 }
 
+struct SaveRecords<'a> {
+    store: &'a Store,
+    settings: SnapshotSettings,
+}
+
+impl SnapshotVisitor for SaveRecords<'_> {
+    async fn visit<R: Replicated>(
+        &mut self,
+        field: SnapshotField,
+        redact: Option<fn(&mut R)>,
+    ) -> Result<(), CodedError> {
+        let mut records = read_all::<R>(self.store, u64::MAX).await?;
+        if let Some(redact) = redact {
+            records.iter_mut().for_each(redact);
+        }
+        *field(&mut self.settings) = encode(&records);
+        Ok(())
+    }
+}
+
+struct RestoreRecords<'a> {
+    store: &'a Store,
+    settings: SnapshotSettings,
+}
+
+impl SnapshotVisitor for RestoreRecords<'_> {
+    async fn visit<R: Replicated>(
+        &mut self,
+        field: SnapshotField,
+        _: Option<fn(&mut R)>,
+    ) -> Result<(), CodedError> {
+        write_all(self.store, decode::<R>(field(&mut self.settings))?).await
+    }
+}
+
 async fn read_component(store: &Store, digest: &str) -> Result<Bytes, CodedError> {
     let found = store.component(digest, MAX_COMPONENT_BYTES).await?;
     let intact = found.filter(|bytes| hex::encode(Sha256::digest(bytes)) == digest);
@@ -192,11 +215,4 @@ fn undecodable(error: prost::DecodeError) -> CodedError {
 fn lost(object: &str) -> CodedError {
     CodedError::new(Code::PluginUnavailable, format!("{object} is missing or damaged in the store"))
         .hint("copy it from another backup; if the plugin is not installed, delete the object and take a new snapshot")
-}
-
-/// Removes a monitor's secrets, including its webhook URLs. It stays paused until it is saved again,
-/// so a restored copy of a cluster sends nothing by itself.
-fn remove_secrets(monitor: &mut Monitor) {
-    monitor.targets.retain(|target| target.kind() == TargetKind::Email);
-    (monitor.secret, monitor.feed_token, monitor.paused) = (String::new(), String::new(), true);
 }

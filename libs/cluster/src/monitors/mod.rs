@@ -14,7 +14,7 @@ pub use ax_proto::monitors::{
 };
 pub use upkeep::{LOG_LENGTH, maintain};
 
-use crate::{Cluster, Record, cluster::decode, replication::Replicated};
+use crate::{Cluster, Record, cluster::decode};
 use ax_coordination::Expect;
 use ax_model::{CodedError, ContentHash};
 use ax_proto::monitors::Outbox;
@@ -26,48 +26,6 @@ use prost::Message;
 const OUTBOX: &str = "monitor-outbox";
 const EVENTS_PER_OUTBOX: usize = 200;
 const CONCURRENCY: usize = 16;
-
-impl Record for Monitor {
-    const PREFIX: &'static str = "monitors/";
-    fn id(&self) -> String {
-        self.id.clone()
-    }
-}
-
-impl Replicated for Monitor {
-    const KIND: &'static str = "monitors";
-    fn number(&self) -> u64 {
-        self.number
-    }
-}
-
-impl Record for SavedSearch {
-    const PREFIX: &'static str = "saved-searches/";
-    fn id(&self) -> String {
-        self.id.clone()
-    }
-}
-
-impl Replicated for SavedSearch {
-    const KIND: &'static str = "saved-searches";
-    fn number(&self) -> u64 {
-        self.number
-    }
-}
-
-impl Record for Event {
-    const PREFIX: &'static str = "monitor-log/";
-    fn id(&self) -> String {
-        format!("{}/{}", self.monitor, self.id)
-    }
-}
-
-impl Record for QueuedEvent {
-    const PREFIX: &'static str = "monitor-queue/";
-    fn id(&self) -> String {
-        self.event.as_ref().map(Record::id).unwrap_or_default()
-    }
-}
 
 /// Derives an ID of 24 hex digits from its parts.
 pub fn derive_id(parts: &[&str]) -> String {

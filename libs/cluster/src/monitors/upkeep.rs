@@ -1,17 +1,14 @@
 //! The coordinators' work for monitors. Every step is safe to repeat, so no leader is needed.
 
-use super::{Event, Monitor, OUTBOX, QueuedEvent, SavedSearch, outbox_id};
-use crate::{
-    Cluster, Record,
-    replication::{Replicated, Replicator},
-};
+use super::{Event, OUTBOX, QueuedEvent, outbox_id};
+use crate::{Cluster, Record, record_table::back_up_automatic_records, replication::Replicator};
 use ax_coordination::Expect;
 use ax_model::{Code, CodedError, now_ms};
 use ax_proto::monitors::Outbox;
 use ax_store::Store;
 use prost::Message;
 use std::{cmp::Reverse, collections::BTreeSet, time::Duration};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 /// The number of events that each monitor's log retains.
 pub const LOG_LENGTH: usize = 100;
@@ -20,13 +17,9 @@ pub const LOG_LENGTH: usize = 100;
 const LOG_MS: [i64; 2] = [3_600_000, 30 * 86_400_000];
 const TRIM_EVERY: Duration = Duration::from_secs(600);
 const SWEEP_EVERY: Duration = Duration::from_secs(30);
-const BACK_UP_EVERY: Duration = Duration::from_secs(300);
-const PAUSE: Duration = Duration::from_secs(1);
-/// How long the object store retains a replaced version of a record.
-const REPLACED_MS: i64 = 600_000;
 
-/// Backs up and restores monitors and saved searches, empties the outboxes, and trims the logs.
-/// Never returns.
+/// Backs up and restores monitors and the other records with an automatic backup, empties the
+/// outboxes, and trims the logs. Never returns.
 pub async fn maintain(cluster: Cluster, store: Store, on_error: fn(&CodedError)) {
     let replicator = Replicator::new(cluster.clone(), store.clone());
     let events = async {
@@ -43,30 +36,7 @@ pub async fn maintain(cluster: Cluster, store: Store, on_error: fn(&CodedError))
             done.unwrap_or_else(|error| on_error(&error));
         }
     };
-    futures::join!(
-        back_up::<Monitor>(&replicator, on_error),
-        back_up::<SavedSearch>(&replicator, on_error),
-        events
-    );
-}
-
-async fn back_up<R: Replicated>(replicator: &Replicator, on_error: fn(&CodedError)) {
-    let mut table = replicator.cluster().table::<R>();
-    loop {
-        let reconciled = async {
-            let differences = replicator.differences::<R>(false, now_ms() - REPLACED_MS).await?;
-            replicator.reconcile(differences).await
-        };
-        let wait = match reconciled.await {
-            Ok(()) => BACK_UP_EVERY,
-            Err(error) => {
-                on_error(&error.into());
-                SWEEP_EVERY
-            }
-        };
-        sleep(PAUSE).await;
-        let _ = timeout(wait, table.changed()).await;
-    }
+    futures::join!(back_up_automatic_records(&replicator, on_error), events);
 }
 
 /// Returns the IDs of the events in the outboxes that remain.

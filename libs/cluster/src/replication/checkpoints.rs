@@ -128,6 +128,13 @@ impl Replicator {
         Ok(())
     }
 
+    pub(crate) async fn number_checkpoint(
+        &self,
+        current: &crate::Stored<IngestCheckpoint>,
+    ) -> Result<(), ReplicationError> {
+        self.back_up_unnumbered(&current.value).await
+    }
+
     /// Checks whether a copy is the newest version in its chain. It almost always is, and the next
     /// write would detect a stale copy. However, a pending emission can resume without such a
     /// write, so its checkpoint is verified here.

@@ -8,13 +8,6 @@ use ax_proto::cluster as wire;
 use ax_store::Store;
 use prost::Message;
 
-impl Replicated for wire::Generations {
-    const KIND: &'static str = "generations";
-    fn number(&self) -> u64 {
-        self.number
-    }
-}
-
 impl Generations {
     /// Reads the generations from the object store and mounts them. `partitions` is the partition
     /// count that the cluster was initialised with.

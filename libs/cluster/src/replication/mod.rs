@@ -43,6 +43,7 @@
 //! record as removed only if the object store confirms it. The leader can be killed at any point:
 //! the next leader compares the stores again and finishes the work.
 
+mod automatic;
 mod checkpoints;
 mod gaps;
 mod generations;
@@ -53,9 +54,8 @@ mod stale_writer;
 pub use reconcile::Differences;
 pub use registrations::Found;
 
-use crate::{Cluster, ClusterError, RebuildRequest, Record, Registration, Shape, Stored};
+use crate::{Cluster, ClusterError, Record, Shape, Stored};
 use ax_model::{Code, CodedError};
-use ax_proto::cluster::IngestCheckpoint;
 use ax_store::{RecordId, RecordVersion, Store, StoreError};
 use parking_lot::Mutex;
 use std::{collections::BTreeSet, future::Future, sync::Arc};
@@ -106,49 +106,6 @@ pub trait Replicated: Record {
 /// higher.
 pub fn next_number<R: Replicated>(previous: Option<&R>) -> u64 {
     ax_model::now_ms().cast_unsigned().max(previous.map_or(0, R::number) + 1)
-}
-
-impl Replicated for Registration {
-    const KIND: &'static str = "registrations";
-    fn number(&self) -> u64 {
-        self.number
-    }
-    async fn assign_number(
-        replicator: &Replicator,
-        current: &Stored<Self>,
-    ) -> Result<(), ReplicationError> {
-        replicator.number_registration(current).await
-    }
-    async fn is_deleted(&self, replicator: &Replicator) -> Result<bool, ReplicationError> {
-        replicator.repeat_lost_deletion(self).await
-    }
-}
-
-impl Replicated for IngestCheckpoint {
-    const KIND: &'static str = "checkpoints";
-    fn number(&self) -> u64 {
-        self.number
-    }
-    async fn assign_number(
-        replicator: &Replicator,
-        current: &Stored<Self>,
-    ) -> Result<(), ReplicationError> {
-        replicator.back_up_unnumbered(&current.value).await
-    }
-}
-
-impl Replicated for RebuildRequest {
-    const KIND: &'static str = "rebuilds";
-    fn number(&self) -> u64 {
-        self.number
-    }
-}
-
-impl Replicated for Shape {
-    const KIND: &'static str = "shape";
-    fn number(&self) -> u64 {
-        self.generation.into()
-    }
 }
 
 /// An error from reading or writing a record in either store.

@@ -111,7 +111,7 @@ impl Replicator {
 
     /// Checks whether a registration from the object store has since been deleted. If so, the
     /// object store has lost the tombstone, so this writes it again.
-    pub(super) async fn repeat_lost_deletion(
+    pub(crate) async fn repeat_lost_deletion(
         &self,
         registration: &Registration,
     ) -> Result<bool, ReplicationError> {
@@ -135,7 +135,7 @@ impl Replicator {
 
     /// Numbers a registration as if it had just changed, and backs it up to the object store. Does
     /// nothing if it was modified concurrently.
-    pub(super) async fn number_registration(
+    pub(crate) async fn number_registration(
         &self,
         current: &Stored<Registration>,
     ) -> Result<(), ReplicationError> {

@@ -13,13 +13,6 @@ use ax_model::now_ms;
 use ax_proto::cluster::{IngestCheckpoint, Overtaken};
 use ax_store::RecordId;
 
-impl Replicated for Overtaken {
-    const KIND: &'static str = "overtaken";
-    fn number(&self) -> u64 {
-        self.number
-    }
-}
-
 impl Replicator {
     /// Writes a notice. `takeover` is the highest takeover number among the repository's changes.
     /// Returns whether the notice also reached the coordination store.
