@@ -2,8 +2,9 @@
 
 use crate::{
     HostError, Settings,
+    api::{self, AccountApi, Host, Scope},
     client::MAX_PAGES,
-    hosts::{self, AccountApi, Host, Scope},
+    hosts::{self, HOSTS},
     http::{Answer, Http, Request},
     validation::bad,
 };
@@ -49,9 +50,12 @@ impl AccountHost {
         kind: &str,
         url: &str,
     ) -> Result<(Settings, &'static dyn Host, AccountApi), CodedError> {
-        let known = hosts::by_kind(kind).and_then(|host| Some((host, host.accounts()?)));
-        let (host, api) =
-            known.ok_or_else(|| bad("kind", "expected one of github, gitlab, gitea, forgejo"))?;
+        let known = hosts::by_kind(kind).and_then(|host| Some((host.api, host.api.accounts()?)));
+        let (host, api) = known.ok_or_else(|| {
+            let hosts = HOSTS.iter().filter(|host| host.has_accounts());
+            let kinds: Vec<_> = hosts.map(|host| host.kind).collect();
+            bad("kind", format!("expected one of {}", kinds.join(", ")))
+        })?;
         let settings = Settings::new(ConnectionSettings {
             kind: kind.to_owned(),
             url: url.to_owned(),
@@ -81,7 +85,7 @@ impl AccountHost {
     pub async fn account(&self, token: &str) -> Result<Account, HostError> {
         let http = self.http.another().await; // each account has its own rate limit
         let user = self.get(&http, &http.url("user")?, token).await?.json();
-        let id = hosts::parse_id(&user["id"])
+        let id = api::parse_id(&user["id"])
             .ok_or_else(|| HostError::failed("the host's response contains no account ID"))?;
         let login = user["login"].as_str().or(user["username"].as_str()).unwrap_or(&id).to_owned();
         let mut repositories = self.list_readable(&http, self.api.repositories, token).await?;

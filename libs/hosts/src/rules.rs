@@ -1,7 +1,7 @@
 //! A connection's include and exclude rules. Names are case-insensitive, as they are on the hosts.
 
 use crate::{
-    hosts::{Repository, Scope},
+    api::{Repository, Scope},
     validation::bad,
 };
 use ax_model::{CodedError, RepoName};

@@ -1,7 +1,8 @@
 //! Validates connection settings.
 
 use crate::{
-    hosts::{self, Host, HostSettings, KINDS},
+    api::{Host, HostSettings},
+    hosts::{self, KINDS},
     rules::{Rules, compile},
     validation::{bad, web_address},
 };
@@ -26,7 +27,7 @@ pub struct Settings {
 
 /// Checks that a connection name is safe to use in paths and Kubernetes names.
 pub fn check_name(name: &str) -> Result<(), CodedError> {
-    let is_plain = name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'));
+    let is_plain = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'));
     match is_plain && (1..=40).contains(&name.len()) {
         true => Ok(()),
         false => Err(bad("name", "expected 1 to 40 lowercase letters, digits, `-` or `_`")),
@@ -39,7 +40,7 @@ impl Settings {
         if !KINDS.contains(&given.kind.as_str()) {
             return Err(bad("kind", format!("expected one of {}", KINDS.join(", "))));
         }
-        let host = hosts::by_kind(&given.kind);
+        let host = hosts::by_kind(&given.kind).map(|host| host.api);
         let url = match given.url.as_str() {
             "" => host.and_then(Host::public_url),
             url => Some(url),
@@ -55,7 +56,7 @@ impl Settings {
 
     /// Returns the interval between listings.
     pub fn interval(&self) -> Duration {
-        let given = Some(self.given.sync_seconds).filter(|it| *it > 0);
+        let given = Some(self.given.sync_seconds).filter(|seconds| *seconds > 0);
         Duration::from_secs(given.unwrap_or(SYNC_SECONDS).into())
     }
 
@@ -126,7 +127,11 @@ impl Settings {
                 "no repositories are included; set `orgs`, `groups`, `users` or `repos`",
             ));
         }
-        if self.rules.sources.iter().any(|it| host.listings(&self.for_host(), &it.scope).is_empty())
+        if self
+            .rules
+            .sources
+            .iter()
+            .any(|source| host.listings(&self.for_host(), &source.scope).is_empty())
         {
             return Err(bad(
                 "repos",

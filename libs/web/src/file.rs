@@ -3,7 +3,7 @@
 use crate::{
     Visit,
     code::{self, Colours},
-    code_host::Site,
+    code_host::find_site,
     history::blame,
     html::{Name, quantity},
     preview,
@@ -56,7 +56,7 @@ struct Shown {
     /// The error, if the search for matches failed.
     unsearched: Option<CodedError>,
     tree: Tree,
-    site: Option<Site>,
+    site: Option<ax_hosts::Site>,
     /// Empty unless the request asks for blame.
     blame: Result<Vec<BlameRangeBody>, CodedError>,
 }
@@ -73,7 +73,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let (found, tree, site, blame) = futures::join!(
         matches(&visit, &version),
         Tree::around(&visit.state.root, &version),
-        Site::of(&visit.state, &version.repo),
+        find_site(&visit.state, &version.repo),
         blame::fetch(&visit, &version)
     );
     let unsearched = found.as_ref().err().cloned();
@@ -187,7 +187,8 @@ impl Shown {
 
     fn links(&self) -> Markup {
         let version @ Version { path, commit, file, .. } = &self.version;
-        let on_host = self.site.as_ref().and_then(|site| site.file(commit, path));
+        let on_host =
+            self.site.as_ref().and_then(|site| site.file(commit, &crate::html::encoded(path)));
         let pinned = [("commit", commit.as_str()), ("blob", &file.blob)];
         let has_history = self.visit.state.root.has_history();
         let can_explain = self.visit.can_ask()

@@ -3,7 +3,7 @@
 
 use crate::{
     Visit,
-    code_host::Site,
+    code_host::find_site,
     facets::{lang_filter, repo_filter},
     history::commit_address,
     html::{Name, Text, address, file_address, quantity},
@@ -38,7 +38,7 @@ pub(super) async fn summary(visit: &Visit, repo: &Repository, branch: &str) -> M
     let (commit, languages, site) = futures::join!(
         last_commit(visit, head),
         languages(visit, &filter),
-        Site::of(&visit.state, repo)
+        find_site(&visit.state, repo)
     );
     let short_id = format!("{head:.8}");
     html! {

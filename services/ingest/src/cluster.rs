@@ -1,8 +1,8 @@
 //! Implements [`crate::ports`] for a real cluster, using `ax-cluster` and `ax-store`.
 
 use crate::{
-    IngestError, PublishedOffsets,
-    merge_host_facts::{HostReport, merge_host_facts},
+    HostReport, IngestError, PublishedOffsets,
+    merge_host_facts::merge_host_facts,
     monitors::{ActiveMonitors, MonitorCatalogue},
     ports::{BlobSink, Claim, Orphan, Records, StoredCheckpoint},
     registration_diff::compare_sorted,

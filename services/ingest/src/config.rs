@@ -111,29 +111,13 @@ impl Default for IngestConfig {
     }
 }
 
-/// Shared secrets for push webhooks, by kind of code host. Any listed secret is accepted, so
-/// secrets can be rotated without losing a push. If a host has no secret, its webhooks are
-/// rejected.
+/// The secrets that webhooks may use. Without any, all webhooks are rejected.
 #[derive(Clone, PartialEq, Eq, Default)]
-pub struct WebhookSecrets {
-    /// Keys for verifying GitHub's `X-Hub-Signature-256`.
-    pub github: Vec<String>,
-    /// Accepted values of GitLab's `X-Gitlab-Token`, or GitLab signing tokens.
-    pub gitlab: Vec<String>,
-    /// Keys for verifying Gitea's `X-Gitea-Signature`.
-    pub gitea: Vec<String>,
-    /// Keys for verifying Bitbucket's `X-Hub-Signature`.
-    pub bitbucket: Vec<String>,
-}
+pub struct WebhookSecrets(pub Vec<String>);
 
 impl std::fmt::Debug for WebhookSecrets {
     /// Prints only the number of secrets, to keep them out of logs.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("WebhookSecrets")
-            .field("github", &self.github.len())
-            .field("gitlab", &self.gitlab.len())
-            .field("gitea", &self.gitea.len())
-            .field("bitbucket", &self.bitbucket.len())
-            .finish()
+        f.debug_tuple("WebhookSecrets").field(&self.0.len()).finish()
     }
 }

@@ -1,6 +1,6 @@
 //! Ingest's copy of the registrations, with an index so that a webhook need not visit all of them.
 
-use crate::webhook::lookup_keys;
+use ax_hosts::lookup_keys;
 use ax_proto::cluster::Registration;
 use std::{
     collections::{BTreeMap, BTreeSet},

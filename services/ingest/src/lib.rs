@@ -36,10 +36,9 @@ pub use ax_git::{
     progress::{Phase, Progress},
     source::Access,
 };
+pub use ax_hosts::HostReport;
 pub use config::{IngestConfig, WebhookSecrets};
 pub use error::IngestError;
-
-pub use merge_host_facts::HostReport;
 pub use ports::PublishedOffsets;
 pub use registration::check_registration;
 pub use service::{IngestHandle, IngestService};

@@ -1,8 +1,8 @@
 //! In-memory coordination records and blobs, for tests and benchmarks.
 
 use crate::{
-    IngestError, PublishedOffsets,
-    merge_host_facts::{HostReport, merge_host_facts},
+    HostReport, IngestError, PublishedOffsets,
+    merge_host_facts::merge_host_facts,
     ports::{BlobSink, Claim, Orphan, Records, StoredCheckpoint},
 };
 use async_trait::async_trait;

@@ -1,17 +1,8 @@
 //! Merges repository metadata from a webhook into the registration. Does no I/O.
 
 use ax_cluster::{facts_from_proto, facts_to_proto};
-use ax_model::PartialFacts;
+use ax_hosts::HostReport;
 use ax_proto::cluster::Registration;
-
-/// Repository information reported by a code host.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct HostReport {
-    /// Repository metadata.
-    pub facts: PartialFacts,
-    /// The host's stable ID for the repository, or empty if it was not provided.
-    pub id: String,
-}
 
 /// Returns the registration updated with the reported metadata, or `None` if nothing needs writing.
 ///
@@ -41,6 +32,7 @@ pub(crate) fn merge_host_facts(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use ax_model::PartialFacts;
 
     fn host_facts(registration: &Registration) -> PartialFacts {
         facts_from_proto(registration.heard.as_ref())

@@ -1,7 +1,7 @@
 //! Looks up which repository currently has a given name, and whether it is public.
 
 use super::Client;
-use crate::{HostError, hosts::Scope, http::Request};
+use crate::{HostError, api::Scope, http::Request};
 use ax_model::Code;
 use tokio::time::Instant;
 

@@ -6,7 +6,8 @@ pub use lookup::Identity;
 
 use crate::{
     HostError, Meter, Settings,
-    hosts::{self, FirstPage, Hook, Host, Page, Repository, Scope},
+    api::{self, FirstPage, Hook, Host, Page, Repository, Scope},
+    hosts,
     http::{Answer, Http, Request},
     rules::Source,
     token::{self, InstallationToken},
@@ -176,7 +177,7 @@ impl Client {
         };
         let (remote, Hook { path, body, update }) = hook.ok_or_else(by_hand)?;
         let known = self.find_webhook(remote, &path, url).await?;
-        let known_path = known.as_ref().map(|id| format!("{path}/{}", hosts::escape(id)));
+        let known_path = known.as_ref().map(|id| format!("{path}/{}", api::escape(id)));
         let (method, path) = match (known_path, update) {
             (Some(known_path), Some(update)) => (update, known_path),
             (Some(known_path), None) => {
@@ -204,7 +205,7 @@ impl Client {
             let body = answer.json();
             let mut hooks = body.get("values").unwrap_or(&body).as_array().into_iter().flatten();
             if let Some(hook) = hooks.find(|it| it["url"] == url || it["config"]["url"] == url) {
-                return Ok(hosts::parse_id(hook.get("uuid").unwrap_or(&hook["id"])));
+                return Ok(api::parse_id(hook.get("uuid").unwrap_or(&hook["id"])));
             }
             let Some(next) = body["next"].as_str().map(str::to_owned).or(answer.next_link()) else {
                 break;

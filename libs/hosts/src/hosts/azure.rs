@@ -1,14 +1,37 @@
 //! Azure DevOps. An owner is an organisation (a collection, if self-hosted) or
 //! `organisation/project`. Listings are not paginated.
 
-use super::{
-    FirstPage, Host, HostSettings, Page, Repository, Scope, basic, escape, escape_path, text,
+use super::CodeHost;
+use crate::{
+    api::{
+        FirstPage, Host, HostSettings, Page, Repository, Scope, basic, escape, escape_path, text,
+    },
+    links::{CloneUrl, Links},
 };
 use ax_model::PartialFacts;
 use reqwest::Url;
 use serde_json::{Value, json};
 
-pub(super) struct Azure;
+pub(super) const HOST: CodeHost = CodeHost {
+    name: "Azure DevOps",
+    kind: "azure-devops",
+    api: &Azure,
+    webhook: None,
+    links: Links {
+        host_names: &[],
+        ssh_hosts: &["ssh.dev.azure.com", "vs-ssh.visualstudio.com"],
+        recognises: |url| {
+            url.path.rsplit('/').skip(1).any(|folder| matches!(folder, "_git" | "_ssh"))
+        },
+        repository: |url, _| repository_page(url),
+        file: "?path=/{path}&version=GC{commit}",
+        lines: "&line=FROM&lineEnd=TO&lineStartColumn=1&lineEndColumn=999",
+        markdown_source: "",
+    },
+    codeowners: None,
+};
+
+struct Azure;
 
 impl Host for Azure {
     fn public_url(&self) -> Option<&'static str> {
@@ -66,5 +89,14 @@ impl Host for Azure {
     fn clone_path(&self, _: &HostSettings<'_>, path: &str) -> String {
         let (project, name) = path.rsplit_once('/').unwrap_or_default();
         format!("{}/_git/{}", escape_path(project), escape(name))
+    }
+}
+
+/// SSH paths are `v3/ORGANISATION/PROJECT/NAME` on the public service, and have `_ssh` elsewhere.
+fn repository_page(url: &CloneUrl) -> String {
+    let is_public_ssh = url.git_port.is_some() && url.host == "dev.azure.com";
+    match url.path.strip_prefix("v3/").and_then(|path| path.rsplit_once('/')) {
+        Some((project, name)) if is_public_ssh => format!("{}/{project}/_git/{name}", url.origin()),
+        _ => url.address().replace("/_ssh/", "/_git/"),
     }
 }

@@ -1,15 +1,48 @@
 //! Bitbucket Cloud. If `user` is set to an email address, the token is an API token. Otherwise it
 //! is a workspace access token.
 
-use super::{
-    FirstPage, Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, basic, escape,
-    escape_path, text,
+use super::{CodeHost, github};
+use crate::{
+    api::{
+        FirstPage, Hook, Host, HostSettings, Page, Repository, Scope, basic, escape, escape_path,
+        parse_id, parse_time_ms, text,
+    },
+    links::Links,
+    webhook::{Event, Pushed, Signature, Webhook, header, url_authority},
 };
 use ax_model::PartialFacts;
+use ax_query::CodeownersLocation;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
 
-pub(super) struct Bitbucket;
+pub(super) const HOST: CodeHost = CodeHost {
+    name: "Bitbucket Cloud",
+    kind: "bitbucket",
+    api: &Bitbucket,
+    webhook: Some(WEBHOOK),
+    links: Links {
+        host_names: &[],
+        ssh_hosts: &["altssh.bitbucket.org"],
+        recognises: |_| false,
+        repository: |url, _| url.address(),
+        file: "/src/{commit}/{path}",
+        lines: "#lines-FROM:TO",
+        markdown_source: "",
+    },
+    codeowners: Some(CodeownersLocation::at(".bitbucket/CODEOWNERS")),
+};
+
+/// Bitbucket Data Center shares this route, so the parsers accept the payloads of both.
+pub(super) const WEBHOOK: Webhook = Webhook {
+    route: "bitbucket",
+    place: "Repository settings > Webhooks (use --create for a workspace-wide webhook)",
+    events: "Push, Updated",
+    signature: Signature::Hmac { header: "X-Hub-Signature", prefix: "sha256=" },
+    event: |headers, body| event(header(headers, "x-event-key"), body),
+    pushed,
+};
+
+struct Bitbucket;
 
 impl Host for Bitbucket {
     fn public_url(&self) -> Option<&'static str> {
@@ -63,16 +96,11 @@ impl Host for Bitbucket {
                 path: text(&repo["full_name"])?,
                 facts: PartialFacts { fork, public, ..PartialFacts::default() },
                 num_bytes: repo["size"].as_u64().unwrap_or(0),
-                pushed_at_ms: super::parse_time_ms(&repo["updated_on"]),
+                pushed_at_ms: parse_time_ms(&repo["updated_on"]),
                 ..Repository::default()
             })
         })?;
         Some(Page { next: text(&body["next"]), ..page })
-    }
-
-    fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Repository settings > Webhooks (use --create for a workspace-wide webhook)";
-        Some(WebhookGuide { route: "bitbucket", place, events: "Push, Updated" })
     }
 
     fn hook(&self, workspace: &str, url: &str, secret: &str) -> Option<Hook> {
@@ -83,5 +111,36 @@ impl Host for Bitbucket {
             body,
             update: Some(Method::PUT),
         })
+    }
+}
+
+fn pushed(body: &Value) -> Option<Pushed> {
+    let path = |repo: &Value| {
+        Some(format!("{}/{}", repo["project"]["key"].as_str()?, repo["slug"].as_str()?))
+    };
+    let (old, new) = (path(&body["old"]), path(&body["new"]));
+    github::pushed(body).or_else(|| Pushed::renamed([old.as_deref(), new.as_deref()]))
+}
+
+fn event(event: &str, body: &Value) -> Event {
+    let repo = body.get("new").unwrap_or(&body["repository"]);
+    let link = repo["links"]["html"]["href"].as_str().or(repo["links"]["self"][0]["href"].as_str());
+    let in_project = repo["project"]["key"].as_str().zip(repo["slug"].as_str());
+    let in_project = in_project.map(|(key, slug)| format!("{}/{slug}", key.to_lowercase()));
+    let is_open = repo["public"]
+        .as_bool()
+        .zip(repo["project"]["public"].as_bool())
+        .map(|(own, all)| own || all);
+    Event {
+        server: link.and_then(url_authority),
+        permissions: None,
+        id: parse_id(repo.get("uuid").unwrap_or(&repo["id"])),
+        path: repo["full_name"].as_str().map(str::to_owned).or(in_project),
+        is_deleted: event == "repo:deleted",
+        is_public: repo["is_private"].as_bool().map(|private| !private).or(is_open),
+        changes_listing: matches!(
+            event,
+            "repo:created" | "repo:updated" | "repo:modified" | "repo:transfer" | "repo:deleted"
+        ),
     }
 }

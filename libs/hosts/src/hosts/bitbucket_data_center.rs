@@ -1,14 +1,41 @@
 //! Bitbucket Data Center. Project keys take the place of organisation names.
 
-use super::{
-    FirstPage, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape, escape_path,
-    parse_id, text, with_parameter,
+use super::{CodeHost, bitbucket};
+use crate::{
+    api::{
+        FirstPage, Host, HostSettings, Page, Repository, Scope, escape, escape_path, parse_id,
+        text, with_parameter,
+    },
+    links::{CloneUrl, Links},
+    webhook::Webhook,
 };
 use ax_model::PartialFacts;
+use ax_query::CodeownersLocation;
 use reqwest::Url;
 use serde_json::{Value, json};
 
-pub(super) struct DataCenter;
+pub(super) const HOST: CodeHost = CodeHost {
+    name: "Bitbucket Data Center",
+    kind: "bitbucket-data-center",
+    api: &DataCenter,
+    webhook: Some(Webhook {
+        place: "Project settings > Webhooks, in each project",
+        events: "Repository: Push, Modified",
+        ..bitbucket::WEBHOOK
+    }),
+    links: Links {
+        host_names: &["bitbucket"],
+        ssh_hosts: &[],
+        recognises: is_clone_url,
+        repository: |url, _| repository_page(&url.address()).unwrap_or_else(|| url.address()),
+        file: "/browse/{path}?at={commit}",
+        lines: "#FROM-TO",
+        markdown_source: "",
+    },
+    codeowners: Some(CodeownersLocation::at(".bitbucket/CODEOWNERS")),
+};
+
+struct DataCenter;
 
 impl Host for DataCenter {
     fn unknown_facts(&self) -> &'static [&'static str] {
@@ -77,9 +104,23 @@ impl Host for DataCenter {
     fn clone_path(&self, _: &HostSettings<'_>, path: &str) -> String {
         format!("scm/{}.git", escape_path(path))
     }
+}
 
-    fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Project settings > Webhooks, in each project";
-        Some(WebhookGuide { route: "bitbucket", place, events: "Repository: Push, Modified" })
+/// Recognises the default SSH port, and the HTTP path. A path with `_git` belongs to Azure DevOps.
+fn is_clone_url(url: &CloneUrl) -> bool {
+    match &url.git_port {
+        Some(port) => port == "7999",
+        None => url.path.rsplit('/').nth(2) == Some("scm") && !url.path.contains("/_git/"),
     }
+}
+
+/// Converts `BASE/scm/PROJECT/NAME`, or the SSH form without `/scm`, to the repository's page.
+fn repository_page(clone_url: &str) -> Option<String> {
+    let (rest, name) = clone_url.rsplit_once('/')?;
+    let (base, project) = rest.rsplit_once('/').filter(|(base, _)| base.contains("://"))?;
+    let base = base.strip_suffix("/scm").filter(|base| base.contains("://")).unwrap_or(base);
+    Some(match project.strip_prefix('~') {
+        Some(user) => format!("{base}/users/{user}/repos/{name}"),
+        None => format!("{base}/projects/{project}/repos/{name}"),
+    })
 }

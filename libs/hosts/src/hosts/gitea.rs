@@ -1,20 +1,51 @@
 //! Gitea and Forgejo. Pages may be shorter than requested, so only the `Link` header reliably marks
 //! the last page.
 
-use super::{
-    AccountApi, FirstPage, Hook, Host, HostSettings, Page, Scope, WebhookGuide, escape,
-    escape_path, github, stars,
+use super::{CodeHost, github};
+use crate::{
+    api::{
+        AccountApi, FirstPage, Hook, Host, HostSettings, Page, Scope, escape, escape_path,
+        parse_time_ms, stars,
+    },
+    links::Links,
+    webhook::{Event, Signature, Webhook, header, is_closed},
 };
+use ax_query::CodeownersLocation;
 use reqwest::Url;
 use serde_json::{Value, json};
 
-pub(super) struct Gitea;
+pub(super) const HOST: CodeHost = CodeHost {
+    name: "Gitea",
+    kind: "gitea",
+    api: &Gitea,
+    webhook: Some(Webhook {
+        route: "gitea",
+        place: "Settings > Webhooks, in each organisation (webhook type: Gitea)",
+        events: "Push, Repository",
+        signature: Signature::Hmac { header: "X-Gitea-Signature", prefix: "" },
+        event: |headers, body| event(header(headers, "x-gitea-event"), body),
+        pushed: github::pushed,
+    }),
+    links: Links {
+        host_names: &["gitea", "forgejo", "codeberg"],
+        ssh_hosts: &[],
+        recognises: |_| false,
+        repository: |url, _| url.address(),
+        file: "/src/commit/{commit}/{path}",
+        lines: "#LFROM-LTO",
+        markdown_source: "?display=source",
+    },
+    codeowners: Some(CodeownersLocation::at(".gitea/CODEOWNERS")),
+};
 
-/// Checks whether a repository's code is hidden from anonymous users even if it is not `private`.
-pub(crate) fn is_closed(repo: &Value) -> bool {
-    let is_owner_closed = repo["owner"]["visibility"].as_str().is_some_and(|it| it != "public");
-    is_owner_closed || repo["internal"] == true || repo["has_code"] == false
-}
+pub(super) const FORGEJO: CodeHost = CodeHost {
+    name: "Forgejo",
+    kind: "forgejo",
+    codeowners: Some(CodeownersLocation::at(".forgejo/CODEOWNERS")),
+    ..HOST
+};
+
+struct Gitea;
 
 impl Host for Gitea {
     fn api(&self, settings: &HostSettings<'_>) -> String {
@@ -50,7 +81,7 @@ impl Host for Gitea {
             }
             read.is_disabled |= repo["has_code"] == false;
             read.facts.rank = stars(&repo["stars_count"]);
-            read.pushed_at_ms = super::parse_time_ms(&repo["updated_at"]);
+            read.pushed_at_ms = parse_time_ms(&repo["updated_at"]);
             Some(read)
         })
     }
@@ -61,11 +92,6 @@ impl Host for Gitea {
 
     fn is_open(&self, body: &Value) -> bool {
         body["version"].is_string()
-    }
-
-    fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Settings > Webhooks, in each organisation (webhook type: Gitea)";
-        Some(WebhookGuide { route: "gitea", place, events: "Push, Repository" })
     }
 
     fn hook(&self, org: &str, url: &str, secret: &str) -> Option<Hook> {
@@ -82,4 +108,10 @@ impl Host for Gitea {
             repositories: "user/repos?limit=50",
         })
     }
+}
+
+fn event(event: &str, body: &Value) -> Event {
+    let read = github::event(event, body);
+    let is_closed = is_closed(&body["repository"]);
+    Event { is_public: if is_closed { Some(false) } else { read.is_public }, ..read }
 }

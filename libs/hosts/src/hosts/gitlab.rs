@@ -1,19 +1,51 @@
 //! GitLab. It omits totals above 10,000 rows, so only the `Link` header reliably marks the last
 //! page.
 
-use super::{
-    AccountApi,
-    FirstPage::{self, Exact, Wider},
-    Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape, parse_id, stars, text,
-    texts,
+use super::CodeHost;
+use crate::{
+    api::{
+        AccountApi,
+        FirstPage::{self, Exact, Wider},
+        Hook, Host, HostSettings, Page, Repository, Scope, escape, parse_id, parse_time_ms, stars,
+        text, texts,
+    },
+    links::Links,
+    webhook::{
+        Event, PUBLIC_LEVEL, PermissionChange, Pushed, Signature, Webhook, header, url_authority,
+    },
 };
 use ax_model::PartialFacts;
+use ax_query::CodeownersLocation;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
 
 const ORDER: &str = "order_by=id&sort=asc&per_page=100";
 
-pub(super) struct GitLab;
+pub(super) const HOST: CodeHost = CodeHost {
+    name: "GitLab",
+    kind: "gitlab",
+    api: &GitLab,
+    webhook: Some(Webhook {
+        route: "gitlab",
+        place: "Admin > System hooks, or Settings > Webhooks in each group (Premium)",
+        events: "Push and Tag push; for group webhooks, also Project, Subgroup and Member",
+        signature: Signature::TokenOrStandard("X-Gitlab-Token"),
+        event: |headers, body| event(header(headers, "x-gitlab-instance"), body),
+        pushed,
+    }),
+    links: Links {
+        host_names: &["gitlab"],
+        ssh_hosts: &["altssh.gitlab.com"],
+        recognises: |_| false,
+        repository: |url, _| url.address(),
+        file: "/-/blob/{commit}/{path}",
+        lines: "#LFROM-TO",
+        markdown_source: "?plain=1",
+    },
+    codeowners: Some(CodeownersLocation::at(".gitlab/CODEOWNERS")),
+};
+
+struct GitLab;
 
 impl Host for GitLab {
     fn public_url(&self) -> Option<&'static str> {
@@ -77,7 +109,7 @@ impl Host for GitLab {
                     ),
                     // `visibility` is only missing from the short form that anonymous users get.
                     public: Some(
-                        project["visibility"].as_str().is_none_or(|it| it == "public")
+                        project["visibility"].as_str().is_none_or(|level| level == "public")
                             && project["repository_access_level"] != "private",
                     ),
                     rank: stars(&project["star_count"]),
@@ -86,17 +118,8 @@ impl Host for GitLab {
                 topics: texts(&project["topics"]),
                 is_disabled: project["repository_access_level"] == "disabled"
                     || project["marked_for_deletion_on"].is_string(),
-                pushed_at_ms: super::parse_time_ms(&project["last_activity_at"]),
+                pushed_at_ms: parse_time_ms(&project["last_activity_at"]),
             })
-        })
-    }
-
-    fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Admin > System hooks, or Settings > Webhooks in each group (Premium)";
-        Some(WebhookGuide {
-            route: "gitlab",
-            place,
-            events: "Push and Tag push; for group webhooks, also Project, Subgroup and Member",
         })
     }
 
@@ -120,4 +143,45 @@ impl Host for GitLab {
             repositories: "projects?min_access_level=20&pagination=keyset&order_by=id&sort=asc&per_page=100",
         })
     }
+}
+
+/// System hooks have the project's ID, and its paths after a rename, at the top level.
+fn pushed(body: &Value) -> Option<Pushed> {
+    let names =
+        ["old_path_with_namespace", "path_with_namespace"].map(|field| body[field].as_str());
+    Pushed::from_object(&body["project"], body["project_id"].as_u64())
+        .or_else(|| Pushed::renamed(names))
+}
+
+fn event(instance: &str, body: &Value) -> Event {
+    let (event, project) = (body["event_name"].as_str().unwrap_or_default(), &body["project"]);
+    let by_level = project["visibility_level"].as_u64().map(|level| level == PUBLIC_LEVEL);
+    let path = body["path_with_namespace"].as_str().or(project["path_with_namespace"].as_str());
+    Event {
+        server: url_authority(project["web_url"].as_str().unwrap_or(instance)),
+        permissions: permission_change(event, body),
+        id: parse_id(&project["id"]).or(parse_id(&body["project_id"])),
+        path: path.map(str::to_owned),
+        is_deleted: event == "project_destroy",
+        is_public: body["project_visibility"]
+            .as_str()
+            .map(|visibility| visibility.ends_with("public"))
+            .or(by_level),
+        changes_listing: ["project_", "group_", "subgroup_", "user_rename"]
+            .iter()
+            .any(|prefix| event.starts_with(prefix)),
+    }
+}
+
+fn permission_change(event: &str, body: &Value) -> Option<PermissionChange> {
+    let of_account = ["user_add_to_", "user_remove_from_", "user_update_for_", "user_destroy"];
+    (event == "project_transfer" || of_account.iter().any(|prefix| event.starts_with(prefix))).then(
+        || {
+            PermissionChange::new(
+                &body["user_id"],
+                &body["project_id"],
+                !event.starts_with("user_add_to_"),
+            )
+        },
+    )
 }

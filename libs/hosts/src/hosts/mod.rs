@@ -1,305 +1,116 @@
-//! Host-specific API paths and response parsing. Performs no I/O: [`crate::Client`] sends the
-//! requests.
+//! The table of code hosts.
 //!
-//! To add a host, implement [`Host`] in a new file here, and register it in [`KINDS`] and
-//! [`by_kind`]. Then add it to the mock in `tests/e2e/tests/all/connections`, to
-//! `docs/guides/connections.md` and to `helm/automatosx/values.schema.json`.
+//! To add a host:
+//!
+//! 1. Define its [`CodeHost`] row in a new file here, and list the module and the row below.
+//!    `gitea.rs` is a short example. The compiler reports a missing field or API method, and a row
+//!    that is not in [`HOSTS`]. The webhook route, `--kind` and the web UI follow from the row.
+//! 2. If it has a new CODEOWNERS location, add that to `libs/query/src/owners/locations.rs`, because
+//!    searches cannot depend on this crate. The row does not compile until you do.
+//! 3. If it signs webhooks in a new way, add a variant to [`Signature`](crate::Signature).
+//! 4. Add its kind to `helm/automatosx/values.schema.json` and to the comment on `kind` in
+//!    `proto/ax/connections/v1/connections.proto`, run `make reference`, and extend the mock in
+//!    `tests/e2e/tests/all/connections/double`. Tests fail until you do.
+
+#![deny(dead_code, reason = "every code host must be listed in `HOSTS`")]
 
 mod azure;
 mod bitbucket;
 mod bitbucket_data_center;
 mod gerrit;
-pub(crate) mod gitea;
+mod gitea;
 mod github;
 mod gitlab;
 pub(crate) mod list;
 
-use crate::validation::web_address;
-use ax_model::{Code, CodedError, PartialFacts};
-use ax_proto::connections::{ConnectionSettings, Exclusions};
-use base64::{Engine as _, engine::general_purpose::STANDARD};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use reqwest::{Method, Url};
-use serde_json::Value;
+use crate::{Webhook, api::Host, links::Links};
+use ax_model::{Code, CodedError};
+use ax_query::CodeownersLocation;
 
-/// The valid values of `kind`.
-pub const KINDS: [&str; 9] = [
-    "github",
-    "gitlab",
-    "gitea",
-    "forgejo",
-    "bitbucket",
-    "bitbucket-data-center",
-    "azure-devops",
-    "gerrit",
-    "list",
+/// The supported code hosts.
+pub const HOSTS: &[CodeHost] = &[
+    github::HOST,
+    gitlab::HOST,
+    gitea::HOST,
+    gitea::FORGEJO,
+    bitbucket::HOST,
+    bitbucket_data_center::HOST,
+    azure::HOST,
+    gerrit::HOST,
 ];
 
-pub(crate) fn by_kind(kind: &str) -> Option<&'static dyn Host> {
-    Some(match kind {
-        "github" => &github::GitHub,
-        "gitlab" => &gitlab::GitLab,
-        "gitea" | "forgejo" => &gitea::Gitea,
-        "bitbucket" => &bitbucket::Bitbucket,
-        "bitbucket-data-center" => &bitbucket_data_center::DataCenter,
-        "azure-devops" => &azure::Azure,
-        "gerrit" => &gerrit::Gerrit,
-        _ => return None,
+/// The valid values of `kind`: every host, and `list` for a list of URLs.
+pub const KINDS: [&str; HOSTS.len() + 1] = {
+    let (mut kinds, mut index) = (["list"; HOSTS.len() + 1], 0);
+    while index < HOSTS.len() {
+        kinds[index] = HOSTS[index].kind;
+        index += 1;
+    }
+    kinds
+};
+
+/// Sites that get links, although no connection can list their repositories.
+pub(crate) const OTHER_SITES: &[Links] = &[
+    gerrit::GITILES,
+    Links {
+        host_names: &["git.sr.ht"],
+        file: "/tree/{commit}/item/{path}",
+        lines: "#LFROM-TO",
+        markdown_source: "",
+        ..*DEFAULT_LINKS
+    },
+];
+
+/// The links for an unrecognised host.
+pub(crate) const DEFAULT_LINKS: &Links = &github::HOST.links;
+
+/// Everything that differs between code hosts.
+pub struct CodeHost {
+    /// The product's name.
+    pub name: &'static str,
+    /// The value of `kind` in a connection.
+    pub kind: &'static str,
+    pub(crate) api: &'static dyn Host,
+    /// Its webhooks, or `None` if it is only polled.
+    pub webhook: Option<Webhook>,
+    pub(crate) links: Links,
+    /// The CODEOWNERS file in the host's own directory, if it has one.
+    pub codeowners: Option<CodeownersLocation>,
+}
+
+impl CodeHost {
+    /// Checks whether users can link their accounts, so that the host's permissions apply.
+    pub fn has_accounts(&self) -> bool {
+        self.api.accounts().is_some()
+    }
+
+    /// Returns the metadata that its listings omit.
+    pub fn missing_metadata(&self) -> &'static [&'static str] {
+        self.api.unknown_facts()
+    }
+}
+
+/// Returns the webhook of a kind of host, with its setup instructions. Fails if it has none.
+pub fn webhook_guide(kind: &str) -> Result<Webhook, CodedError> {
+    by_kind(kind).and_then(|host| host.webhook).ok_or_else(|| {
+        let message =
+            format!("webhooks are not supported for kind `{kind}`; the host is polled instead");
+        CodedError::new(Code::BadRequest, message)
     })
 }
 
-/// The API of one kind of code host.
-pub(crate) trait Host: Sync {
-    /// Returns the URL of the host's public service, if it has one.
-    fn public_url(&self) -> Option<&'static str> {
-        None
-    }
-
-    /// Returns which of `topics`, `size`, `forks`, `archived` and `private` its listings omit.
-    fn unknown_facts(&self) -> &'static [&'static str] {
-        &[]
-    }
-
-    /// Returns how long after a listed push time further pushes may leave that time unchanged.
-    fn push_time_lag_ms(&self) -> i64 {
-        0
-    }
-
-    /// Returns the base URL of the API.
-    fn api(&self, settings: &HostSettings<'_>) -> String;
-
-    /// Returns the value of the `Authorization` header.
-    fn authorization(&self, _user: &str, token: &str) -> String {
-        format!("Bearer {token}")
-    }
-
-    /// Returns the git username for the token. Empty if it must be the token owner's name.
-    fn git_user(&self, settings: &HostSettings<'_>) -> &'static str;
-
-    /// Returns the listings that together cover `scope`. Empty if the scope cannot be listed.
-    /// If a repository is in several of them, its first entry is used.
-    fn listings(&self, settings: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage>;
-
-    /// Parses the response from `url`. Returns `None` if any part is malformed.
-    fn page(&self, scope: &Scope, url: &Url, body: &Value) -> Option<Page>;
-
-    /// Returns the API path of a single repository, or `None` if the host has no IDs to look up.
-    fn repository_path(&self, _path: &str) -> Option<String> {
-        None
-    }
-
-    /// Wraps the response for a single repository so that [`Self::page`] can parse it.
-    fn as_page(&self, repository: Value) -> Value {
-        Value::Array(vec![repository])
-    }
-
-    /// Returns an API path for probing anonymous access. Unless [`Self::is_open`] accepts the
-    /// response, no repository is treated as public, regardless of listings.
-    fn open_path(&self) -> Option<&'static str> {
-        None
-    }
-
-    /// Checks whether the response from [`Self::open_path`] proves that anonymous access works.
-    fn is_open(&self, _body: &Value) -> bool {
-        false
-    }
-
-    /// Returns the clone path, relative to the host's URL. Clone URLs in API responses are ignored,
-    /// so that a response cannot send git and the token to another server.
-    fn clone_path(&self, _settings: &HostSettings<'_>, path: &str) -> String {
-        format!("{}.git", escape_path(path))
-    }
-
-    /// Returns manual webhook setup instructions, or `None` if webhooks are not supported.
-    fn guide(&self) -> Option<WebhookGuide> {
-        None
-    }
-
-    /// Builds the API request that sets up an organisation's webhook.
-    fn hook(&self, _org: &str, _url: &str, _secret: &str) -> Option<Hook> {
-        None
-    }
-
-    /// Returns the API for reading a user's permissions, if the host supports it.
-    fn accounts(&self) -> Option<AccountApi> {
-        None
-    }
-
-    /// Returns the API paths for finding internal repositories, if [`AccountApi::repositories`]
-    /// omits them.
-    fn internal_repositories(&self) -> Option<InternalApi> {
-        None
-    }
+/// Returns the webhook that is served at `/webhooks/{route}`.
+pub fn webhook_at(route: &str) -> Result<Webhook, CodedError> {
+    let webhooks = HOSTS.iter().filter_map(|host| host.webhook);
+    webhooks.clone().find(|webhook| webhook.route == route).ok_or_else(|| {
+        let mut paths: Vec<_> = webhooks.map(|webhook| webhook.path()).collect();
+        paths.dedup();
+        let last = paths.pop().unwrap_or_default();
+        CodedError::new(Code::NotFound, format!("unknown webhook type `{route}`"))
+            .hint(format!("use {} or {last}", paths.join(", ")))
+    })
 }
 
-/// The part of [`crate::Settings`] that a [`Host`] needs to build its requests.
-pub(crate) struct HostSettings<'a> {
-    pub given: &'a ConnectionSettings,
-    pub exclude: &'a Exclusions,
-    pub base: &'a str,
-    pub server: &'a str,
-    pub has_token: bool,
-}
-
-pub(crate) struct AccountApi {
-    /// OAuth authorisation and token endpoints, relative to the host's URL.
-    pub endpoints: [&'static str; 2],
-    pub scope: &'static str,
-    /// API path of the first page of repositories whose code the account can read.
-    pub repositories: &'static str,
-}
-
-pub(crate) struct InternalApi {
-    /// API path of the first page of the account's organisations.
-    pub organisations: &'static str,
-    /// Returns the API path of the first page of an organisation's internal repositories.
-    pub repositories: fn(&str) -> String,
-}
-
-/// Instructions for setting up a webhook manually.
-#[derive(Debug, Clone, Copy)]
-pub struct WebhookGuide {
-    /// Last segment of the ingest webhook path.
-    pub route: &'static str,
-    /// Location of the webhook form in the host's UI.
-    pub place: &'static str,
-    /// The events to select.
-    pub events: &'static str,
-}
-
-impl WebhookGuide {
-    /// Builds the webhook URL from `ingest_url`, the URL at which the host can reach ingest.
-    pub fn url(&self, ingest_url: &str) -> Result<String, CodedError> {
-        let (url, path) =
-            (web_address("ingest_url", ingest_url)?, format!("/webhooks/{}", self.route));
-        Ok(format!("{}{path}", url.as_str().trim_end_matches('/').trim_end_matches(&path)))
-    }
-}
-
-/// Returns the setup instructions for a kind of host. Fails if its webhooks are not supported.
-pub fn webhook_guide(kind: &str) -> Result<WebhookGuide, CodedError> {
-    let none = || {
-        CodedError::new(
-            Code::BadRequest,
-            format!("webhooks are not supported for kind `{kind}`; the host is polled instead"),
-        )
-    };
-    by_kind(kind).and_then(Host::guide).ok_or_else(none)
-}
-
-pub(crate) struct Hook {
-    /// API path of the webhook collection.
-    pub path: String,
-    pub body: Value,
-    /// HTTP method that updates an existing webhook, or `None` if it must be deleted and created
-    /// again.
-    pub update: Option<Method>,
-}
-
-#[derive(Debug, Clone)]
-pub(crate) enum Scope {
-    Org(String),
-    User(String),
-    /// Every repository that the token's account can access.
-    All,
-}
-
-impl Scope {
-    pub fn owner(&self) -> Option<&str> {
-        match self {
-            Self::Org(name) | Self::User(name) => Some(name),
-            Self::All => None,
-        }
-    }
-
-    pub fn contains(&self, path: &str) -> bool {
-        // Bitbucket Data Center prefixes user names with `~`.
-        let plain = |name: &str| name.trim_start_matches('~').to_lowercase();
-        self.owner().is_none_or(|owner| plain(path).starts_with(&format!("{}/", plain(owner))))
-    }
-}
-
-/// The API path of a listing's first page.
-pub(crate) enum FirstPage {
-    /// A listing of only this scope, possibly under the owner's new name after a rename.
-    Exact(String),
-    /// A listing that also includes other owners' repositories.
-    Wider(String),
-    /// The listing of a GitHub App's installation, which has one owner regardless of the scope.
-    Installation(String),
-}
-
-#[derive(Debug, Clone)]
-pub(crate) struct Page {
-    pub repositories: Vec<Repository>,
-    /// URL of the next page.
-    pub next: Option<String>,
-}
-
-impl Page {
-    fn of(items: &Value, read: impl Fn(&Value) -> Option<Repository>) -> Option<Self> {
-        let repositories = items.as_array()?.iter().map(read).collect::<Option<_>>()?;
-        Some(Self { repositories, next: None })
-    }
-}
-
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Repository {
-    /// Stable ID that survives renames.
-    pub id: String,
-    /// Path including the owner, such as `acme/api`.
-    pub path: String,
-    pub facts: PartialFacts,
-    /// Repository size, or zero if unknown.
-    pub num_bytes: u64,
-    pub topics: Vec<String>,
-    /// Whether the repository is disabled and cannot be fetched.
-    pub is_disabled: bool,
-    /// Time of the last push or other activity, in milliseconds since 1970.
-    pub pushed_at_ms: Option<i64>,
-}
-
-/// Converts an RFC 3339 timestamp to milliseconds since 1970.
-fn parse_time_ms(value: &Value) -> Option<i64> {
-    Some(value.as_str()?.parse::<jiff::Timestamp>().ok()?.as_millisecond())
-}
-
-/// Reads an ID that may be either a JSON number or a string.
-pub(crate) fn parse_id(value: &Value) -> Option<String> {
-    value.as_u64().map(|id| id.to_string()).or_else(|| text(value))
-}
-
-fn text(value: &Value) -> Option<String> {
-    value.as_str().map(str::to_owned)
-}
-
-fn texts(value: &Value) -> Vec<String> {
-    value.as_array().into_iter().flatten().filter_map(text).collect()
-}
-
-fn stars(value: &Value) -> Option<u32> {
-    value.as_u64().map(|stars| u32::try_from(stars).unwrap_or(u32::MAX))
-}
-
-fn basic(user: &str, token: &str) -> String {
-    format!("Basic {}", STANDARD.encode(format!("{user}:{token}")))
-}
-
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
-
-/// Percent-encodes a name as a single path segment.
-pub(crate) fn escape(name: &str) -> String {
-    utf8_percent_encode(name, RESERVED).to_string()
-}
-
-fn escape_path(path: &str) -> String {
-    path.split('/').map(escape).collect::<Vec<_>>().join("/")
-}
-
-/// Returns `url` with the query parameter `name` set to `value`.
-fn with_parameter(url: &Url, name: &str, value: u64) -> String {
-    let mut next = url.clone();
-    let others = url.query_pairs().filter(|(key, _)| key != name);
-    next.query_pairs_mut().clear().extend_pairs(others).append_pair(name, &value.to_string());
-    next.into()
+pub(crate) fn by_kind(kind: &str) -> Option<&'static CodeHost> {
+    HOSTS.iter().find(|host| host.kind == kind)
 }

@@ -1,4 +1,4 @@
-//! Parses CODEOWNERS files in GitHub's and GitLab's syntax.
+//! Parses CODEOWNERS files. Bitbucket's syntax is nearly GitHub's, and Gitea's has regexes.
 //!
 //! | syntax | GitHub | GitLab |
 //! |---|---|---|
@@ -10,16 +10,14 @@
 //! | `# text` after the owners | a comment | more owners, if it names any |
 //! | a malformed owner | the line is skipped | the owner is ignored |
 
-use super::{ANYONE, is_owner};
+use super::{
+    ANYONE, is_owner,
+    locations::{Syntax, syntax_at},
+};
 use std::collections::BTreeMap;
 
-const GITHUB_PATH: &str = ".github/CODEOWNERS";
-const GITLAB_PATH: &str = ".gitlab/CODEOWNERS";
-
-/// The locations of a CODEOWNERS file. Only the first file that exists is used. This order agrees
-/// with both GitHub's and GitLab's. Nodes exchange indexes into this list, so do not reorder it.
-pub const CODEOWNERS_PATHS: [&str; 4] = [GITHUB_PATH, "CODEOWNERS", "docs/CODEOWNERS", GITLAB_PATH];
-
+/// Later rules in Gitea's syntax are ignored, because each rule needs a compiled regex.
+const MAX_REGEX_RULES: usize = 1000;
 /// A line with a longer pattern is skipped, which bounds the cost of matching one rule.
 const MAX_PATTERN_BYTES: usize = 4096;
 
@@ -34,18 +32,20 @@ struct Section {
 /// owner `*` stands for any owner. Returns an empty string if no rule names the owner.
 ///
 /// Nodes exchange the result, so its format must stay compatible. Each section ends with an empty
-/// line. Every other line is `+` (owned) or `-` (not owned), followed by a glob for the whole path.
+/// line. Every other line is `+` (owned) or `-` (not owned), followed by a glob for the whole path,
+/// or is `~` (owned if it matches) or `!` (owned unless it matches), followed by a regex.
 pub fn owner_rules(path: &str, text: &str, owner: &str) -> String {
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
-    let lines: Vec<&str> = lines.filter(|it| !it.is_empty() && !it.starts_with('#')).collect();
-    let has_gitlab_syntax = lines.iter().any(|it| it.starts_with('!') || heading(it).is_some());
-    let sections = if path == GITLAB_PATH || (path != GITHUB_PATH && has_gitlab_syntax) {
-        gitlab_sections(&lines, owner)
-    } else {
-        vec![github_section(&lines, owner)]
+    let lines: Vec<&str> =
+        lines.filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
+    let sections = match syntax_at(path).unwrap_or_else(|| detect_syntax(&lines)) {
+        Syntax::GitHub => vec![github_section(&lines, owner, |word| word)],
+        Syntax::Bitbucket => vec![github_section(&lines, owner, without_strategy)],
+        Syntax::GitLab => gitlab_sections(&lines, owner),
+        Syntax::Gitea => vec![gitea_section(&lines, owner)],
     };
     let mut output = String::new();
-    for section in sections.iter().filter(|it| !it.rules.is_empty()) {
+    for section in sections.iter().filter(|section| !section.rules.is_empty()) {
         // An exclusion overrides every rule of its section, so it goes last.
         output.push_str(&section.rules);
         output.push_str(&section.exclusions);
@@ -69,12 +69,49 @@ fn push_line(output: &mut String, is_owned: bool, glob: &str) {
     output.push('\n');
 }
 
-fn github_section(lines: &[&str], owner: &str) -> Section {
+fn detect_syntax(lines: &[&str]) -> Syntax {
+    // `.*` alone is not enough, because it is also common in globs such as `README.*`.
+    if lines.iter().any(|line| line.contains(r".*\\.")) {
+        Syntax::Gitea
+    } else if lines.iter().any(|line| line.starts_with('!') || heading(line).is_some()) {
+        Syntax::GitLab
+    } else {
+        Syntax::GitHub
+    }
+}
+
+/// Removes Bitbucket's strategy for choosing reviewers, as in `@teams/web:random(2)`.
+pub(super) fn without_strategy(word: &str) -> &str {
+    word.split_once(':').map_or(word, |(owner, _)| owner)
+}
+
+/// In Gitea, every rule that matches adds its owners.
+fn gitea_section(lines: &[&str], owner: &str) -> Section {
+    let mut section = Section::default();
+    for (pattern, rest) in lines.iter().take(MAX_REGEX_RULES).filter_map(|line| split_pattern(line))
+    {
+        let words = rest.split('#').next().unwrap_or_default().split_whitespace();
+        if includes(&Vec::from_iter(words.filter(|word| is_owner(word))), owner) {
+            let (sign, pattern) =
+                pattern.strip_prefix('!').map_or(('~', pattern), |rest| ('!', rest));
+            // The file has its own level of escapes, so `\\.` stands for the regex `\.`.
+            let parts = pattern.trim_start_matches('/').split(r"\\");
+            let regex = Vec::from_iter(parts.map(|part| part.replace('\\', ""))).join(r"\");
+            section.rules += &format!("{sign}^{regex}$\n");
+        }
+    }
+    section
+}
+
+fn github_section(lines: &[&str], owner: &str, owner_name: fn(&str) -> &str) -> Section {
     let mut section = Section::default();
     for line in lines {
         let Some((pattern, rest)) = split_pattern(line) else { continue };
-        let owners: Vec<&str> =
-            rest.split_whitespace().take_while(|word| !word.starts_with('#')).collect();
+        let owners: Vec<&str> = rest
+            .split_whitespace()
+            .take_while(|word| !word.starts_with('#'))
+            .map(owner_name)
+            .collect();
         let is_supported = !pattern.starts_with('!') && !pattern.starts_with("\\#");
         if is_supported && owners.iter().copied().all(is_owner) {
             section.add_rule(&github_glob(pattern), includes(&owners, owner));

@@ -4,9 +4,12 @@
 //! CODEOWNERS file, and [`Query::with_owner_rules`] attaches the rules to the query.
 
 mod codeowners;
+mod locations;
 mod owned_paths;
+mod regex_rule;
 
-pub use codeowners::{CODEOWNERS_PATHS, owner_rules};
+pub use codeowners::owner_rules;
+pub use locations::{CODEOWNERS_PATHS, CodeownersLocation};
 
 use crate::{Atom, Expr, PropertyFilter, Query, QueryError, QueryErrorKind, scanner::Scanner};
 use owned_paths::OwnedPaths;
@@ -101,7 +104,11 @@ pub fn owners_of_paths<'a>(
     text: &'a str,
     paths: &[&'a str],
 ) -> Vec<(&'a str, Vec<&'a str>)> {
-    let mut owners: Vec<&str> = text.split_whitespace().filter(|word| is_owner(word)).collect();
+    let mut owners: Vec<&str> = text
+        .split_whitespace()
+        .map(codeowners::without_strategy)
+        .filter(|word| is_owner(word))
+        .collect();
     owners.sort_by_cached_key(|owner| owner.to_ascii_lowercase());
     owners.dedup_by(|a, b| a.eq_ignore_ascii_case(b));
     let with_paths = |owner: &'a str| {

@@ -3,6 +3,7 @@
 //! The globs are not compiled to regexes, because one query can have the rules of thousands of
 //! repositories, and most of those rules are applied to only a few paths.
 
+use super::regex_rule::RegexRule;
 use std::collections::HashMap;
 
 /// The paths that one owner owns in one repository.
@@ -20,6 +21,8 @@ struct Section {
     by_name: HashMap<String, Vec<usize>>,
     /// Ascending indexes of the rules that require no particular name, such as `*.md`.
     unnamed: Vec<usize>,
+    /// Rules that no other rule overrides.
+    regexes: Vec<RegexRule>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,15 +58,21 @@ impl OwnedPaths {
     /// Checks whether any section assigns the path to the owner.
     pub(super) fn contains(&self, path: &str) -> bool {
         let names: Vec<&str> = path.split('/').collect();
-        self.sections.iter().any(|section| section.is_owned(&names))
+        self.sections.iter().any(|section| {
+            section.is_owned(&names) || section.regexes.iter().any(|rule| rule.applies_to(path))
+        })
     }
 }
 
 impl Section {
     fn parse(text: &str) -> Self {
         let mut section = Self::default();
-        for (sign, glob) in text.split('\n').filter_map(|line| line.split_at_checked(1)) {
-            let components = glob.split('/').map(Component::parse).collect();
+        for (sign, pattern) in text.split('\n').filter_map(|line| line.split_at_checked(1)) {
+            if matches!(sign, "~" | "!") {
+                section.regexes.push(RegexRule::new(pattern, sign == "!"));
+                continue;
+            }
+            let components = pattern.split('/').map(Component::parse).collect();
             section.add(Rule { components, is_owned: sign == "+" });
         }
         section

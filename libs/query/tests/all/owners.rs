@@ -144,3 +144,25 @@ fn owner_without_an_at_sign_is_corrected_to_a_repository_filter() {
     assert!(error.hint.ends_with("owner:@acme"), "{}", error.hint);
     assert_eq!(corrections(text, error.span, &error.hint)[0].query, "x repo:acme/");
 }
+
+#[test]
+fn gitea_rules_are_regexes_that_do_not_override_each_other() {
+    for (text, paths, expected) in [
+        ("pay/.* @a\n.* @b # @a", "pay/x/y,x/pay/y", "pay/x/y"),
+        (r".*\\.(go|rs) @b @a", "x/é.go,xgo,x.go2", "x/é.go"),
+        (r"/a\ b\#/\\w+ @a", "a b#/c,a b#/c.d", "a b#/c"),
+        ("!web/.* @a", "web/x,api/x", "api/x"),
+        ("!( @a\n!x{999}{999} @a\ny @a", "x,y", "y"),
+    ] {
+        assert_eq!(owned(".gitea/CODEOWNERS", text, "@a", paths), expected, "{text}");
+    }
+    assert_eq!(owned("CODEOWNERS", r".*\\.go @a", "*", "x/y.go,z"), "x/y.go");
+    assert_eq!(owned("CODEOWNERS", ".* @a", "*", ".env,z"), ".env");
+}
+
+#[test]
+fn bitbucket_reviewer_strategy_is_not_part_of_the_owner() {
+    let (location, text) = (".bitbucket/CODEOWNERS", "* @all\npay/** @teams/pay:random(2)");
+    let owners = ax_query::owners_of_paths(location, text, &["pay/x", "y"]);
+    assert_eq!(owners, [("@all", vec!["y"]), ("@teams/pay", vec!["pay/x"])]);
+}

@@ -82,7 +82,7 @@ impl IngestHandle {
         matching.map(|registration| registration.name.clone()).collect()
     }
 
-    /// Returns the cached registrations that have one of the [lookup keys](crate::webhook::lookup_keys)
+    /// Returns the cached registrations that have one of the [lookup keys](ax_hosts::lookup_keys)
     /// in `keys`, and match `is_wanted`.
     pub(crate) fn look_up(
         &self,

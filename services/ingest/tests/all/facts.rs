@@ -128,7 +128,7 @@ async fn webhook_updates_repository_metadata() {
     let facts = || known(&fixture).get(&home).map(|(facts, _)| *facts);
     eventually("the first import", async || facts() == Some(NONE)).await;
 
-    let secrets = WebhookSecrets { gitlab: vec!["s".into()], ..Default::default() };
+    let secrets = WebhookSecrets(vec!["s".into()]);
     let app = webhook::router(handle.clone(), secrets);
     let body = r#"{"project": {"path_with_namespace": "repo", "visibility_level": 20,
         "archived": true, "fork": true}}"#;

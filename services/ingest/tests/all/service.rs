@@ -301,7 +301,7 @@ async fn signed_webhook_triggers_an_immediate_check() {
     let shown = |fixture: &Fixture| fixture.fold().shown(&name);
     eventually("the first import", async || shown(&fixture) == repo.shown()).await;
 
-    let secrets = WebhookSecrets { github: vec!["s".into()], ..Default::default() };
+    let secrets = WebhookSecrets(vec!["s".into()]);
     let app = webhook::router(handle, secrets);
     let body = br#"{"repository": {"full_name": "Acme/api"}}"#;
     let mut mac = Hmac::<sha2::Sha256>::new_from_slice(b"s").unwrap();

@@ -7,7 +7,7 @@ use std::{path::PathBuf, time::Duration};
 /// Builds the ingest settings from the configuration.
 pub fn settings(config: &Config) -> IngestConfig {
     let section = &config.ingest;
-    let secret = || match section.webhook_secret.as_str() {
+    let secrets = match section.webhook_secret.as_str() {
         "" => Vec::new(),
         secret => vec![secret.to_owned()],
     };
@@ -37,12 +37,7 @@ pub fn settings(config: &Config) -> IngestConfig {
             idle_timeout: Duration::from_secs(section.silence_seconds),
             connection: None,
         },
-        webhooks: WebhookSecrets {
-            github: secret(),
-            gitlab: secret(),
-            gitea: secret(),
-            bitbucket: secret(),
-        },
+        webhooks: WebhookSecrets(secrets),
         ..IngestConfig::default()
     }
 }

@@ -1,8 +1,7 @@
 mod memory;
 
 use super::*;
-use crate::PutOutcome;
-use crate::{IngestCheckpoint, Registration};
+use crate::{IngestCheckpoint, PutOutcome, Registration};
 use ax_coordination::Expect;
 use ax_proto::cluster::{BranchPosition, Overtaken, PendingEmission};
 use ax_store::RetryPolicy;

@@ -1,5 +1,4 @@
-//! Push webhooks for GitHub, GitLab, Gitea and Bitbucket:
-//! `POST /webhooks/{github|gitlab|gitea|bitbucket}`.
+//! Serves `POST /webhooks/{route}` for every host in [`ax_hosts::HOSTS`] that has webhooks.
 //!
 //! A push only signals *that* something changed, and triggers the check that a poll would otherwise
 //! run later. A forged or replayed push therefore costs one check, and a lost push costs one
@@ -8,11 +7,6 @@
 //! in the registration.
 //!
 //! Connections also receive every event, and hide repositories that were deleted or made private.
-
-mod payload;
-mod signature;
-
-pub(crate) use payload::lookup_keys;
 
 use crate::{IngestHandle, WebhookSecrets};
 use ax_model::{Code, CodedError};
@@ -34,15 +28,6 @@ use tracing::{Instrument, Span, field::Empty};
 pub const MAX_BODY_BYTES: usize = 8 << 20;
 /// Timeout for the coordination store. GitHub gives up after 10 s.
 const HIDE_WITHIN: Duration = Duration::from_secs(7);
-
-/// The kind of code host.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Host {
-    GitHub,
-    GitLab,
-    Gitea,
-    Bitbucket,
-}
 
 #[derive(Clone)]
 struct Webhooks {
@@ -88,10 +73,7 @@ async fn receive(
     headers: &HeaderMap,
     body: Result<Bytes, BytesRejection>,
 ) -> Result<Vec<String>, CodedError> {
-    let host = Host::named(route).ok_or_else(|| {
-        CodedError::new(Code::NotFound, format!("unknown webhook type `{route}`"))
-            .hint("use /webhooks/github, /webhooks/gitlab, /webhooks/gitea or /webhooks/bitbucket")
-    })?;
+    let webhook = ax_hosts::webhook_at(route)?;
     let body = body.map_err(|error| {
         let code = match error.status() {
             StatusCode::PAYLOAD_TOO_LARGE => Code::TooLarge,
@@ -99,13 +81,14 @@ async fn receive(
         };
         CodedError::new(code, format!("cannot read the request body: {error}"))
     })?;
-    signature::check(host, &webhooks.secrets, headers, &body)?;
-    tell_connections(&webhooks.ingest, route, headers, &body).await?;
+    webhook.signature.check(&webhooks.secrets.0, headers, &body)?;
+    let (event, repository) = webhook.parse(headers, &body)?;
+    tell_connections(&webhooks.ingest, route, &event).await?;
     // Pings and group events have no repository. Rejecting them would make the host disable the
     // webhook.
-    let Some(repository) = payload::repository(host, &body)? else { return Ok(Vec::new()) };
-    let pushed = webhooks.ingest.look_up(&repository.lookup_keys(), |it| repository.is(it));
-    let mut kicked: Vec<String> = pushed.into_iter().map(|it| it.name).collect();
+    let Some(repository) = repository else { return Ok(Vec::new()) };
+    let pushed = webhooks.ingest.look_up(&repository.lookup_keys(), |known| repository.is(known));
+    let mut kicked: Vec<String> = pushed.into_iter().map(|known| known.name).collect();
     for name in &kicked {
         webhooks.ingest.pacing().note_webhook(name);
         webhooks.ingest.save_host_facts(name, &repository.report).await;
@@ -123,31 +106,13 @@ async fn receive(
 async fn tell_connections(
     ingest: &IngestHandle,
     route: &str,
-    headers: &HeaderMap,
-    body: &[u8],
+    event: &ax_hosts::Event,
 ) -> Result<(), CodedError> {
     let Some(connections) = ingest.connections() else { return Ok(()) };
-    let event = ax_hosts::Event::read(
-        route,
-        headers,
-        &serde_json::from_slice(&payload::extract_json(body)).unwrap_or_default(),
-    );
     let late = |_| CodedError::new(Code::CoordinationUnavailable, "timed out saving the event");
-    tokio::time::timeout(HIDE_WITHIN, connections.apply_event(route, &event, ingest))
+    tokio::time::timeout(HIDE_WITHIN, connections.apply_event(route, event, ingest))
         .await
         .map_err(late)?
-}
-
-impl Host {
-    fn named(name: &str) -> Option<Self> {
-        Some(match name {
-            "github" => Self::GitHub,
-            "gitlab" => Self::GitLab,
-            "gitea" => Self::Gitea,
-            "bitbucket" => Self::Bitbucket,
-            _ => return None,
-        })
-    }
 }
 
 fn refuse(fault: &CodedError) -> Response {

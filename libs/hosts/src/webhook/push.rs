@@ -1,12 +1,24 @@
 //! Extracts the repository and its metadata from a webhook payload.
 
-use super::Host;
-use crate::HostReport;
-use ax_model::{Code, CodedError, PartialFacts};
+use crate::{api::stars, metered_host};
+use ax_model::PartialFacts;
 use ax_proto::cluster::Registration;
-use serde::Deserialize;
 use serde_json::Value;
-use std::borrow::Cow;
+
+/// The fields in which hosts give a repository's URLs.
+const URL_FIELDS: [&str; 7] =
+    ["clone_url", "ssh_url", "git_url", "html_url", "git_http_url", "git_ssh_url", "web_url"];
+/// GitLab's visibility level for public repositories.
+pub(crate) const PUBLIC_LEVEL: u64 = 20;
+
+/// Repository information reported by a code host.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct HostReport {
+    /// Repository metadata.
+    pub facts: PartialFacts,
+    /// The host's stable ID for the repository, or empty if it was not provided.
+    pub id: String,
+}
 
 /// The normalised names and URLs of the repository in a push.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,7 +32,7 @@ pub struct Pushed {
 
 /// Returns the keys under which webhooks find a registration: its host ID, and the last components
 /// of its name and its source.
-pub(crate) fn lookup_keys(registration: &Registration) -> impl Iterator<Item = String> {
+pub fn lookup_keys(registration: &Registration) -> impl Iterator<Item = String> {
     let paths = [registration.name.to_ascii_lowercase(), normalise(&registration.source)];
     let host_id = Some(registration.host_id.clone()).filter(|id| !id.is_empty());
     paths.map(|path| last_component(&path).to_owned()).into_iter().chain(host_id)
@@ -31,6 +43,42 @@ fn last_component(path: &str) -> &str {
 }
 
 impl Pushed {
+    /// Describes a repository by its paths on the host, such as `acme/api`, its web and clone URLs,
+    /// and its ID on the host. Any of them may be missing.
+    pub(crate) fn new(
+        names: &[&str],
+        urls: &[&str],
+        id: Option<String>,
+        facts: PartialFacts,
+    ) -> Self {
+        let id = repository_host(urls).zip(id).map(|(host, id)| format!("{host}/{id}"));
+        Self {
+            full_names: names.iter().map(|name| name.to_ascii_lowercase()).collect(),
+            addresses: urls.iter().copied().map(normalise).collect(),
+            report: HostReport { facts, id: id.unwrap_or_default() },
+        }
+    }
+
+    /// Reads a repository object with the field names of GitHub, GitLab, Gitea or Bitbucket.
+    /// `other_id` applies if the object has no ID.
+    pub(crate) fn from_object(repo: &Value, other_id: Option<u64>) -> Option<Self> {
+        repo.as_object()?;
+        let name = repo["full_name"].as_str().or(repo["path_with_namespace"].as_str());
+        let clone_links = repo["links"]["clone"].as_array().into_iter().flatten();
+        let links = clone_links.chain([&repo["links"]["html"]]).map(|link| &link["href"]);
+        let urls = URL_FIELDS.iter().map(|field| &repo[field]).chain(links);
+        let urls: Vec<_> = urls.filter_map(Value::as_str).collect();
+        let number = repo["id"].as_u64().or(other_id).map(|id| id.to_string());
+        let id = repo["uuid"].as_str().map(str::to_owned).or(number);
+        Some(Self::new(name.as_slice(), &urls, id, facts(repo)))
+    }
+
+    /// Describes a repository of which only the old and the new path are known.
+    pub(crate) fn renamed(names: [Option<&str>; 2]) -> Option<Self> {
+        let names: Vec<_> = names.into_iter().flatten().collect();
+        (!names.is_empty()).then(|| Self::new(&names, &[], None, PartialFacts::default()))
+    }
+
     /// Returns the keys to look up. Every registration that [`Self::is`] accepts must have one of
     /// them among its [`lookup_keys`].
     pub fn lookup_keys(&self) -> Vec<&str> {
@@ -48,160 +96,17 @@ impl Pushed {
         let name = name.to_ascii_lowercase();
         let source = normalise(source);
         let is_path = |full_name: &String| {
-            let host = source.strip_suffix(full_name.as_str()).and_then(|it| it.strip_suffix('/'));
+            let host =
+                source.strip_suffix(full_name.as_str()).and_then(|rest| rest.strip_suffix('/'));
             host.is_some_and(|host| !host.is_empty() && !source.starts_with('/'))
         };
         self.addresses.iter().any(|address| *address == source || *address == name)
             || self.full_names.contains(&name)
             || self.addresses.is_empty() && self.full_names.iter().any(is_path)
     }
-}
 
-#[derive(Deserialize)]
-struct Push {
-    repository: Option<Repository>,
-    project: Option<Repository>,
-    /// GitLab: the project ID, in system hook events.
-    #[serde(default)]
-    project_id: Value,
-    /// GitHub and Bitbucket: changes to the repository itself.
-    #[serde(default)]
-    changes: Value,
-    /// GitLab: the current and previous names.
-    path_with_namespace: Option<String>,
-    old_path_with_namespace: Option<String>,
-    /// Bitbucket Data Center: the repository before and after a change.
-    #[serde(default)]
-    old: Value,
-    #[serde(default)]
-    new: Value,
-}
-
-/// The union of all hosts' repository fields. Each host sets only its own.
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct Repository {
-    /// Numeric ID, which is stable across renames.
-    id: Value,
-    /// Bitbucket Cloud's equivalent of `id`.
-    uuid: Option<String>,
-    links: Links,
-    full_name: Option<String>,
-    path_with_namespace: Option<String>,
-    clone_url: Option<String>,
-    ssh_url: Option<String>,
-    git_url: Option<String>,
-    html_url: Option<String>,
-    git_http_url: Option<String>,
-    git_ssh_url: Option<String>,
-    web_url: Option<String>,
-    #[serde(flatten)]
-    facts: HostFacts,
-}
-
-/// Repository URLs in Bitbucket's format.
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct Links {
-    html: Value,
-    /// Bitbucket Data Center: a list of clone URLs.
-    clone: Value,
-}
-
-impl Links {
-    fn addresses(&self) -> impl Iterator<Item = &str> {
-        let listed = self.clone.as_array().into_iter().flatten();
-        listed.chain([&self.html]).filter_map(|link| link["href"].as_str())
-    }
-}
-
-/// Repository metadata in the hosts' formats. A field of an unexpected type is treated as unknown,
-/// so that it cannot cause a push to be rejected.
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct HostFacts {
-    archived: Value,
-    fork: Value,
-    private: Value,
-    /// Gitea: whether the repository is visible to all signed-in users.
-    internal: Value,
-    /// Gitea: the owner, whose `visibility` restricts the repository's visibility.
-    owner: Value,
-    has_code: Value,
-    /// GitLab: the visibility level, where 20 means public.
-    visibility_level: Value,
-    stargazers_count: Value,
-    stars_count: Value,
-}
-
-/// GitLab's visibility level for public repositories.
-const PUBLIC_LEVEL: u64 = 20;
-
-impl From<HostFacts> for PartialFacts {
-    fn from(host: HostFacts) -> Self {
-        let by_level = host.visibility_level.as_u64().map(|level| level == PUBLIC_LEVEL);
-        let is_internal = host.internal == true
-            || host.has_code == false
-            || host.owner["visibility"].as_str().is_some_and(|it| it != "public");
-        let by_flag = host.private.as_bool().map(|private| !private && !is_internal);
-        let stars = host.stargazers_count.as_u64().or(host.stars_count.as_u64());
-        let rank = stars.map(|stars| u32::try_from(stars).unwrap_or(u32::MAX));
-        let mut facts = Self { rank, ..Self::default() };
-        facts.archived = host.archived.as_bool();
-        facts.fork = host.fork.as_bool();
-        facts.public = by_level.or(by_flag);
-        facts
-    }
-}
-
-/// Parses a push payload. Returns `None` for events that have no repository, such as pings.
-pub fn repository(host: Host, body: &[u8]) -> Result<Option<Pushed>, CodedError> {
-    let push: Push = serde_json::from_slice(&extract_json(body)).map_err(|error| {
-        CodedError::new(
-            Code::BadRequest,
-            format!("the body is not a valid JSON push payload: {error}"),
-        )
-        .hint("set the webhook's content type to application/json")
-    })?;
-    let named = match host {
-        Host::GitLab => push.project.map(|mut project| {
-            if project.id.is_null() {
-                project.id = push.project_id;
-            }
-            project
-        }),
-        Host::GitHub | Host::Gitea | Host::Bitbucket => push.repository,
-    };
-    if let Some(named) = named {
-        return Ok(Some(Pushed::from(named).before(&push.changes)));
-    }
-    let at_server = |repo: &Value| {
-        Some(format!("{}/{}", repo["project"]["key"].as_str()?, repo["slug"].as_str()?))
-    };
-    let renamed = match host {
-        Host::GitLab => [push.old_path_with_namespace, push.path_with_namespace],
-        Host::Bitbucket => [at_server(&push.old), at_server(&push.new)],
-        Host::GitHub | Host::Gitea => [None, None],
-    };
-    let full_names: Vec<String> =
-        renamed.into_iter().flatten().map(|name| name.to_ascii_lowercase()).collect();
-    let pushed = Pushed { full_names, addresses: Vec::new(), report: HostReport::default() };
-    Ok((!pushed.full_names.is_empty()).then_some(pushed))
-}
-
-/// Extracts the JSON from a body. With GitHub's default content type, it is in the form field
-/// `payload`.
-pub fn extract_json(body: &[u8]) -> Cow<'_, [u8]> {
-    let Some(field) = body.strip_prefix(b"payload=") else { return body.into() };
-    let field = field.split(|byte| *byte == b'&').next().unwrap_or_default();
-    let spaced: Vec<u8> =
-        field.iter().map(|byte| if *byte == b'+' { b' ' } else { *byte }).collect();
-    percent_encoding::percent_decode(&spaced).collect::<Vec<u8>>().into()
-}
-
-impl Pushed {
     /// Adds the URLs that the repository had before it was renamed or transferred.
-    fn before(mut self, changes: &Value) -> Self {
+    pub(crate) fn with_former_names(mut self, changes: &Value) -> Self {
         if let Some(full_name) = changes["full_name"]["old"].as_str() {
             let hosts = self.addresses.iter().filter_map(|address| address.split('/').next());
             let before: Vec<String> =
@@ -226,46 +131,30 @@ impl Pushed {
     }
 }
 
-impl From<Repository> for Pushed {
-    fn from(named: Repository) -> Self {
-        let full_name = named.full_name.or(named.path_with_namespace);
-        let urls = [
-            named.clone_url,
-            named.ssh_url,
-            named.git_url,
-            named.html_url,
-            named.git_http_url,
-            named.git_ssh_url,
-            named.web_url,
-        ];
-        let urls: Vec<&str> =
-            urls.iter().flatten().map(String::as_str).chain(named.links.addresses()).collect();
-        let id = named.uuid.or_else(|| named.id.as_u64().map(|id| id.to_string()));
-        let id = repository_host(&urls).zip(id).map(|(host, id)| format!("{host}/{id}"));
-        let normalised = urls.into_iter().map(normalise);
-        Self {
-            full_names: Vec::from_iter(full_name.map(|name| name.to_ascii_lowercase())),
-            report: HostReport { facts: named.facts.into(), id: id.unwrap_or_default() },
-            addresses: normalised.filter(|address| !address.is_empty()).collect(),
-        }
+/// Reads the metadata fields of all hosts. A field of an unexpected type is treated as unknown, so
+/// that it cannot cause a push to be rejected.
+fn facts(repo: &Value) -> PartialFacts {
+    let by_level = repo["visibility_level"].as_u64().map(|level| level == PUBLIC_LEVEL);
+    PartialFacts {
+        archived: repo["archived"].as_bool(),
+        fork: repo["fork"].as_bool(),
+        public: by_level.or(repo["private"].as_bool().map(|private| !private && !is_closed(repo))),
+        rank: stars(&repo["stargazers_count"]).or(stars(&repo["stars_count"])),
     }
+}
+
+/// Checks whether a repository's code is hidden from anonymous users even if it is not `private`.
+pub(crate) fn is_closed(repo: &Value) -> bool {
+    let is_owner_closed =
+        repo["owner"]["visibility"].as_str().is_some_and(|level| level != "public");
+    is_owner_closed || repo["internal"] == true || repo["has_code"] == false
 }
 
 /// Returns the host that assigns repository IDs, including its port, because one machine can run
 /// several servers. Prefers web URLs, because ssh uses a different port.
 fn repository_host(urls: &[&str]) -> Option<String> {
-    let web = |url: &&str| {
-        let url = gix::url::parse(url).ok()?;
-        let usual = match url.scheme {
-            gix::url::Scheme::Https => 443,
-            gix::url::Scheme::Http => 80,
-            _ => return None,
-        };
-        let port = url.port.filter(|port| *port != usual).map(|port| format!(":{port}"));
-        Some(format!("{}{}", url.host()?.to_ascii_lowercase(), port.unwrap_or_default()))
-    };
     let first = || normalise(urls.first()?).split('/').next().map(str::to_owned);
-    urls.iter().find_map(web).or_else(first)
+    urls.iter().find_map(|url| metered_host(url)).or_else(first)
 }
 
 /// Normalises a URL to lower-case `host/path`, so that `https://user@host:443/path.git/`,
@@ -286,6 +175,11 @@ fn normalise(url: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use ax_model::{Code, CodedError};
+
+    fn repository(route: &str, body: &[u8]) -> Result<Option<Pushed>, CodedError> {
+        Ok(crate::webhook_at(route)?.parse(&Default::default(), body)?.1)
+    }
 
     #[test]
     fn addresses_of_one_repository_are_equal() {
@@ -307,7 +201,7 @@ mod tests {
         let body = br#"{"ref": "refs/heads/main", "repository": {
             "full_name": "acme/api", "clone_url": "https://example.org/acme/api.git",
             "ssh_url": "git@example.org:acme/api.git"}}"#;
-        let pushed = repository(Host::GitHub, body).unwrap().unwrap();
+        let pushed = repository("github", body).unwrap().unwrap();
         assert!(pushed.is_named("anything", "git@example.org:acme/api.git"));
         assert!(pushed.is_named("anything", "https://x:y@example.org/acme/api"));
         assert!(pushed.is_named("acme/api", "/srv/mirror"));
@@ -316,43 +210,43 @@ mod tests {
     }
 
     #[test]
-    fn gitlab_speaks_of_projects() {
+    fn gitlab_push_is_read_from_the_project_field() {
         let body = br#"{"project": {"path_with_namespace": "g/sub/p",
             "git_http_url": "https://lab.example/g/sub/p.git"}, "repository": {"name": "p"}}"#;
-        let pushed = repository(Host::GitLab, body).unwrap().unwrap();
+        let pushed = repository("gitlab", body).unwrap().unwrap();
         assert!(pushed.is_named("x", "https://lab.example/g/sub/p"));
     }
 
     #[test]
-    fn facts_are_read_as_each_host_writes_them() {
+    fn metadata_is_read_in_the_format_of_each_host() {
         let check = |host, body: &str, expected: (_, _, _, _)| {
             let PartialFacts { archived, fork, public, rank, .. } =
                 repository(host, body.as_bytes()).unwrap().unwrap().report.facts;
             assert_eq!((archived, fork, public, rank), expected, "{body}");
         };
         check(
-            Host::GitHub,
+            "github",
             r#"{"repository": {"full_name": "a/b", "private": false, "fork": true, "archived": false,
                 "visibility": "public", "stargazers_count": 42}}"#,
             (Some(false), Some(true), Some(true), Some(42)),
         );
         check(
-            Host::Gitea,
+            "gitea",
             r#"{"repository": {"full_name": "a/b", "private": false, "internal": true, "fork": false,
                 "archived": true, "stars_count": 7}}"#,
             (Some(true), Some(false), Some(false), Some(7)),
         );
         for (level, public) in [(0, false), (10, false), (20, true)] {
             let body = format!(r#"{{"project": {{"visibility_level": {level}}}}}"#);
-            check(Host::GitLab, &body, (None, None, Some(public), None));
+            check("gitlab", &body, (None, None, Some(public), None));
         }
         check(
-            Host::GitHub,
+            "github",
             r#"{"repository": {"full_name": "a/b", "private": "no", "fork": 1, "archived": null,
                 "stargazers_count": -3}}"#,
             (None, None, None, None),
         );
-        check(Host::GitHub, r#"{"repository": {"full_name": "a/b"}}"#, (None, None, None, None));
+        check("github", r#"{"repository": {"full_name": "a/b"}}"#, (None, None, None, None));
     }
 
     #[test]
@@ -364,18 +258,18 @@ mod tests {
         for (body, source) in
             [(&cloud[..], "git@bitbucket.org:acme/api.git"), (server, "https://host/scm/ac/api")]
         {
-            let pushed = repository(Host::Bitbucket, body).unwrap().unwrap();
+            let pushed = repository("bitbucket", body).unwrap().unwrap();
             assert!(pushed.is_named("x", source), "{pushed:?}");
         }
     }
 
     #[test]
-    fn a_renamed_repository_is_known_by_its_number() {
+    fn renamed_repository_is_found_by_its_id() {
         let pushed = |name: &str| {
             let body = format!(
                 r#"{{"repository": {{"id": 42, "clone_url": "https://github.com/acme/{name}.git"}}}}"#
             );
-            repository(Host::GitHub, body.as_bytes()).unwrap().unwrap()
+            repository("github", body.as_bytes()).unwrap().unwrap()
         };
         let source = "https://github.com/acme/old".to_owned();
         let registration = Registration { source, ..Default::default() };
@@ -385,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn the_event_of_a_renaming_tells_the_old_name() {
+    fn rename_event_matches_the_old_name() {
         let body = |changes: &str| {
             format!(
                 r#"{{"action": "renamed", "changes": {changes}, "repository":
@@ -396,24 +290,24 @@ mod tests {
             (r#"{"repository": {"name": {"from": "Old"}}}"#, "https://github.com/acme/old"),
             (r#"{"owner": {"from": {"user": {"login": "me"}}}}"#, "git@github.com:me/new.git"),
         ] {
-            let pushed = repository(Host::GitHub, body(changes).as_bytes()).unwrap().unwrap();
+            let pushed = repository("github", body(changes).as_bytes()).unwrap().unwrap();
             assert!(pushed.is_named("x", source), "{pushed:?}");
         }
         for (host, body, source) in [
             (
-                Host::GitLab,
+                "gitlab",
                 r#"{"event_name": "project_rename", "project_id": 7, "path_with_namespace": "g/new",
                     "old_path_with_namespace": "g/Old"}"#,
                 "https://lab.example/g/old.git",
             ),
             (
-                Host::Bitbucket,
+                "bitbucket",
                 r#"{"changes": {"full_name": {"old": "acme/old", "new": "acme/new"}}, "repository":
                     {"links": {"html": {"href": "https://bitbucket.org/acme/new"}}}}"#,
                 "git@bitbucket.org:acme/old.git",
             ),
             (
-                Host::Bitbucket,
+                "bitbucket",
                 r#"{"eventKey": "repo:modified", "new": {"slug": "new", "project": {"key": "AC"}},
                     "old": {"slug": "old", "project": {"key": "AC"}}}"#,
                 "https://host/scm/ac/old.git",
@@ -426,28 +320,28 @@ mod tests {
     }
 
     #[test]
-    fn a_number_counts_at_its_own_host() {
+    fn id_includes_the_host_and_port() {
         let id = |host, body: &str| repository(host, body.as_bytes()).unwrap().unwrap().report.id;
         let at = |port| {
             let body = format!(
                 r#"{{"repository": {{"id": 1, "clone_url": "http://127.0.0.1:{port}/a/b.git"}}}}"#
             );
-            id(Host::Gitea, &body)
+            id("gitea", &body)
         };
         assert_eq!((at(3000), at(80)), ("127.0.0.1:3000/1".into(), "127.0.0.1/1".into()));
         let system = r#"{"project_id": 15, "project": {"git_ssh_url": "git@lab.example:a/b.git",
             "git_http_url": "https://lab.example/a/b.git"}}"#;
-        assert_eq!(id(Host::GitLab, system), "lab.example/15");
+        assert_eq!(id("gitlab", system), "lab.example/15");
     }
 
     /// GitHub sends form-encoded payloads by default, including its ping.
     #[test]
-    fn a_form_has_the_same_in_a_field() {
+    fn form_encoded_payload_is_accepted() {
         let body =
             b"payload=%7B%22repository%22%3A+%7B%22full_name%22%3A%22acme%2Fa%2Bb%22%7D%7D&x=1";
-        let pushed = repository(Host::GitHub, body).unwrap().unwrap();
+        let pushed = repository("github", body).unwrap().unwrap();
         assert!(pushed.is_named("acme/a+b", ""), "{pushed:?}");
-        assert_eq!(repository(Host::GitHub, b"payload=%7B%22zen%22%3A+%22%22%7D").unwrap(), None);
+        assert_eq!(repository("github", b"payload=%7B%22zen%22%3A+%22%22%7D").unwrap(), None);
     }
 
     #[test]
@@ -455,16 +349,16 @@ mod tests {
         for body in
             [&b"{}"[..], br#"{"zen": "Design for failure.", "hook_id": 1}"#, br#"{"test": true}"#]
         {
-            assert_eq!(repository(Host::GitHub, body).unwrap(), None);
+            assert_eq!(repository("github", body).unwrap(), None);
         }
     }
 
     #[test]
-    fn other_bodies_are_refused() {
+    fn malformed_bodies_are_rejected() {
         for body in
             [&b""[..], b"[]", b"payload=%5B%5D", b"payload", b"{\"repository\": 3}", b"\xff"]
         {
-            let code = repository(Host::Gitea, body).unwrap_err().code;
+            let code = repository("gitea", body).unwrap_err().code;
             assert_eq!(code, Code::BadRequest);
         }
     }

@@ -1,9 +1,7 @@
 //! Plans, settings and webhooks. The clients are tested against doubles in `tests/e2e/tests/all/connections`.
 
-#![cfg(test)]
-
 use ax_hosts::{
-    Event, HostError, Listed, Listing, Settings,
+    HostError, Listed, Listing, Settings,
     plan::{Action, PlanInput},
 };
 use ax_model::{Code, CodedError, PartialFacts};
@@ -91,7 +89,7 @@ fn a_removal_needs_two_complete_listings() {
 }
 
 #[test]
-fn more_than_a_tenth_needs_an_operator() {
+fn removing_more_than_a_tenth_needs_confirmation() {
     check("remove 0, remove 1", |it| it.without(2).is_allowed = false);
     check("hold 0, hold 1, hold 2", |it| it.without(3).is_allowed = false);
     check("remove 0, remove 1, remove 2", |it| it.without(3).is_allowed = true);
@@ -111,7 +109,7 @@ fn path_globs_of_the_connection_update_its_registrations() {
 }
 
 #[test]
-fn the_id_tells_a_rename() {
+fn rename_is_detected_by_id() {
     check("rename 0", |it| it.listed[0].name = "h/o/new".into());
     check("update 0", |it| it.listed[0].host_id = "h/recreated".into());
     check("update 0, update 1", |it| {
@@ -121,7 +119,7 @@ fn the_id_tells_a_rename() {
 }
 
 #[test]
-fn what_is_deleted_or_private_is_hidden_at_once() {
+fn deleted_or_private_repository_is_hidden_at_once() {
     check("hide 0", |it| it.listed[0].excluded_by = Some("exclude.private".into()));
     check("hide 0", |it| it.hide(true).is_partial = true);
     check("skip 0", |it| drop(it.hide(false).known.pop_first()));
@@ -132,13 +130,13 @@ fn what_is_deleted_or_private_is_hidden_at_once() {
 }
 
 #[test]
-fn what_others_registered_is_left_alone() {
+fn registrations_from_other_sources_are_not_changed() {
     check("skip 0", |it| it.known.get_mut("h/o/0").unwrap().connection.clear());
     check("", |it| it.without(1).known.get_mut("h/o/0").unwrap().connection = "other".into());
 }
 
 #[test]
-fn settings_that_cannot_work_are_refused_by_key() {
+fn error_for_invalid_settings_names_the_key() {
     for (given, key) in [
         (json!({"kind": "svn"}), "kind"),
         (json!({"url": "https://sekret@h"}), "url"),
@@ -160,7 +158,7 @@ fn settings_that_cannot_work_are_refused_by_key() {
 }
 
 #[test]
-fn webhooks_tell_what_is_deleted_or_private() {
+fn webhooks_report_deleted_and_private_repositories() {
     let github = json!({"action": "deleted", "repository": {"id": 7, "html_url": "https://h/o/r"}});
     let gitlab =
         |event| json!({"event_name": event, "project_id": 7, "project_visibility": "internal"});
@@ -187,8 +185,7 @@ fn webhooks_tell_what_is_deleted_or_private() {
         ("bitbucket", "x-event-key repo:modified", &center, (false, Some(false), true)),
     ] {
         let (name, value) = header.split_once(' ').unwrap();
-        let event = Event::read(
-            route,
+        let event = (ax_hosts::webhook_at(route).unwrap().event)(
             &[(name.parse().unwrap(), value.parse().unwrap())].into_iter().collect(),
             body,
         );

@@ -1,0 +1,6 @@
+//! The integration tests of `ax-hosts`.
+
+#![cfg(test)]
+
+mod reference;
+mod rules;
