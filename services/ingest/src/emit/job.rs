@@ -8,7 +8,6 @@ use ax_git::{
     state::Limits,
     tree_diff::{OdbTrees, PathChange, Roots, WalkError, WalkLimits, walk},
 };
-use futures::FutureExt as _;
 use gix::ObjectId;
 use std::{
     collections::BTreeSet,
