@@ -93,7 +93,7 @@ async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, CodedErr
     let Ok(parsed) = visit.parsed().await else { return Ok(Vec::new()) };
     let file = version.file.clone();
     let find = move || {
-        let has_names = parsed.query.atoms().iter().any(|it| matches!(it.0, Atom::Sym { .. }));
+        let has_names = parsed.query.atoms().iter().any(|atom| matches!(atom.0, Atom::Sym { .. }));
         // The outline panel reports a parse failure.
         let definitions =
             if has_names { outline_definitions(&file).unwrap_or_default() } else { Vec::new() };
@@ -260,7 +260,7 @@ impl Shown {
             div class="row" id={ "L" (number) } {
                 a tabindex="-1" href={ "#L" (number) } { (number) }
                 @if line.len() <= MAX_LINE_BYTES {
-                    (code::line(line, found.map_or(&[], |it| &it.ranges), tokens, at))
+                    (code::line(line, found.map_or(&[], |found| &found.ranges), tokens, at))
                 } @else {
                     (long_line(line, found))
                 }
@@ -276,7 +276,7 @@ fn outline(file: &FoundFile) -> Markup {
             return outline_panel(&html! { li class="note" { "Not available: " (error) "." } });
         }
     };
-    all.retain(|it| !matches!(it.kind, Kind::Field | Kind::Variant));
+    all.retain(|symbol| !matches!(symbol.kind, Kind::Field | Kind::Variant));
     if all.is_empty() {
         return Markup::default();
     }

@@ -29,8 +29,11 @@ const READMES: [&str; 5] = ["readme.md", "readme.markdown", "readme", "readme.tx
 /// Renders the last commit, the languages and the link to the code host.
 pub(super) async fn summary(visit: &Visit, repo: &Repository, branch: &str) -> Markup {
     let branch = if branch.is_empty() { repo.default_branch.as_str() } else { branch };
-    let head =
-        repo.branches.iter().find(|it| it.name == branch).map_or("", |it| it.commit.as_str());
+    let head = repo
+        .branches
+        .iter()
+        .find(|head| head.name == branch)
+        .map_or("", |head| head.commit.as_str());
     let mut filter = repo_filter(&repo.name);
     if let Some(name) = Matcher::whole(branch).filter(|_| !branch.is_empty()) {
         filter = format!("{filter} {}", Atom::Branch(name));
@@ -92,8 +95,12 @@ async fn languages(visit: &Visit, filter: &str) -> Vec<Group> {
     let found = Searcher::new(&visit.state.root)
         .search_auxiliary(format!("{filter} select:lang"), options)
         .await;
-    let groups = found.ok().and_then(|it| it.summary).map(|it| it.groups).unwrap_or_default();
-    groups.into_iter().filter(|it| !it.name.is_empty()).take(LANGUAGES).collect()
+    let groups = found
+        .ok()
+        .and_then(|found| found.summary)
+        .map(|summary| summary.groups)
+        .unwrap_or_default();
+    groups.into_iter().filter(|group| !group.name.is_empty()).take(LANGUAGES).collect()
 }
 
 /// Renders the README among `entries`, if there is one.

@@ -30,7 +30,8 @@ pub use profiles::releases_optimise_every_crate;
 pub use proto::contracts_are_commented;
 pub use rules::{
     builds_are_alike_everywhere, coordination_knows_no_nouns, files_are_short,
-    modules_are_in_their_folders, no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
+    http_clients_are_shared, modules_are_in_their_folders, no_loose_ends, no_machine_paths,
+    no_sleep_in_tests, no_unwrap,
 };
 pub use rust::Rust;
 pub use targets::disabled_targets_have_no_tests;

@@ -3,11 +3,11 @@
 use ax_tidy::{
     Complaints, Manifest, Tree, builds_are_alike_everywhere, catalogue_and_code_agree,
     contracts_are_commented, coordination_knows_no_nouns, dependencies_are_used,
-    dependencies_point_down, disabled_targets_have_no_tests, files_are_short, links_resolve,
-    mentioned_codes_exist, mentioned_pages_exist, metrics_are_documented,
-    modules_are_in_their_folders, no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
-    pages_are_in_the_summary, releases_optimise_every_crate, tables_hold_few_words,
-    tests_with_prerequisites_are_run,
+    dependencies_point_down, disabled_targets_have_no_tests, files_are_short,
+    http_clients_are_shared, links_resolve, mentioned_codes_exist, mentioned_pages_exist,
+    metrics_are_documented, modules_are_in_their_folders, no_loose_ends, no_machine_paths,
+    no_sleep_in_tests, no_unwrap, pages_are_in_the_summary, releases_optimise_every_crate,
+    tables_hold_few_words, tests_with_prerequisites_are_run,
 };
 
 const CODES: &str = "libs/model/src/error.rs";
@@ -27,6 +27,11 @@ fn source_files_are_short() {
 #[test]
 fn nothing_unwraps_outside_tests() {
     check(|tree| no_unwrap(&tree.files));
+}
+
+#[test]
+fn http_clients_come_from_one_crate() {
+    check(|tree| http_clients_are_shared(&tree.files));
 }
 
 #[test]

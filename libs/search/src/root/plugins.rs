@@ -31,13 +31,14 @@ impl Root {
     /// Checks whether any analyser is installed, in which case files may have tags and fields.
     pub fn has_analysers(&self) -> bool {
         let state = self.inner.plugins.as_ref().and_then(Plugins::now_or_loading);
-        state.is_some_and(|it| it.of(World::Analyser).next().is_some())
+        state.is_some_and(|state| state.of(World::Analyser).next().is_some())
     }
 
     /// Checks whether filters may have redacted the indexed text. True while that is unknown.
     pub fn has_filters(&self) -> bool {
         let plugins = self.inner.plugins.as_ref();
-        plugins.is_some_and(|it| it.now_or_loading().is_none_or(|state| state.has_filters()))
+        plugins
+            .is_some_and(|plugins| plugins.now_or_loading().is_none_or(|state| state.has_filters()))
     }
 
     pub(crate) fn plugins_for_search(&self, search: &ResolvedSearch) -> SearchPlugins {
@@ -138,7 +139,7 @@ fn hit(file: &FileMatch) -> Hit {
         signals: file
             .signals
             .iter()
-            .map(|it| Signal { name: it.name.clone(), value: it.value })
+            .map(|signal| Signal { name: signal.name.clone(), value: signal.value })
             .collect(),
         labels: file.labels.clone(),
         committed_at_ms: file.committed_at_ms,

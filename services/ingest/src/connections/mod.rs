@@ -133,9 +133,9 @@ impl Connections {
     fn may_get_secret(&self, client: &Client) -> bool {
         let (host, mut declared) = (
             client.settings().base(),
-            self.config.declared.keys().filter_map(|it| self.client(it)),
+            self.config.declared.keys().filter_map(|name| self.client(name)),
         );
-        host.starts_with("https://") && declared.any(|it| it.settings().base() == host)
+        host.starts_with("https://") && declared.any(|client| client.settings().base() == host)
     }
 
     /// Creates the client for a connection, unless one with these settings already exists.
@@ -167,7 +167,7 @@ struct LastFailure(Option<Code>);
 
 impl LastFailure {
     fn note(&mut self, connection: &str, result: Result<(), CodedError>) {
-        let before = std::mem::replace(&mut self.0, result.as_ref().err().map(|it| it.code));
+        let before = std::mem::replace(&mut self.0, result.as_ref().err().map(|error| error.code));
         if let Some(fault) = result.err().filter(|_| before != self.0) {
             tracing::warn!(connection, %fault, "connection error; will retry");
         }

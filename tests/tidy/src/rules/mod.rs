@@ -44,6 +44,19 @@ pub fn no_unwrap(files: &[File]) -> Complaints {
     })
 }
 
+/// HTTP clients come from `ax-outgoing`, so that they share its CAs, proxy rules and timeouts. The
+/// exception is git's transport, which creates its own blocking client.
+pub fn http_clients_are_shared(files: &[File]) -> Complaints {
+    let exempt = ["libs/outgoing/", "libs/git/src/source/remote/https.rs", "tests/"];
+    let calls = ["Client::builder(", "ClientBuilder::new(", "Client::new()", "reqwest::get("];
+    complain(files, "create HTTP clients with `ax_outgoing`", |file, line| {
+        !file.is_test()
+            && !line.in_test
+            && !exempt.iter().any(|path| file.path.starts_with(path))
+            && calls.iter().any(|call| line.code.contains(call))
+    })
+}
+
 /// Nothing left to do later: no such words in comments, no such macros, and no test that is ignored without a
 /// reason.
 pub fn no_loose_ends(files: &[File]) -> Complaints {

@@ -32,6 +32,13 @@ fn unwraps() {
 }
 
 #[test]
+fn separate_http_client_is_reported() {
+    let text = "reqwest::Client::new();\nClient::new(url);\nClient::builder();";
+    assert_eq!(lines(http_clients_are_shared, SOURCE, text), [1, 3]);
+    assert!(lines(http_clients_are_shared, "libs/outgoing/src/lib.rs", text).is_empty());
+}
+
+#[test]
 fn loose_ends() {
     let text = "// TODO: later\nf(\"TODO\");\n/// as in `TODO lang:rust`\ntodo!();\n#[ignore]\nlet todos = 1;";
     assert_eq!(lines(no_loose_ends, SOURCE, text), [1, 4, 5]);
