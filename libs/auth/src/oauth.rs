@@ -47,7 +47,7 @@ impl Flow {
             [(); 3].map(|()| URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>()));
         let is_path = next.starts_with('/')
             && next.len() <= MAX_NEXT_BYTES
-            && next.bytes().all(|it| it.is_ascii_graphic());
+            && next.bytes().all(|byte| byte.is_ascii_graphic());
         let next = if is_path { next } else { "/" }.to_owned();
         Self {
             purpose,

@@ -120,14 +120,14 @@ impl AccountHost {
         let parse_ids = |url: &Url, mut body: Value| -> Option<Vec<String>> {
             // Gitea also lists repositories in which a team can only access issues or the wiki.
             if let Some(all) = body.as_array_mut() {
-                all.retain(|it| it["permissions"]["pull"] != false);
+                all.retain(|repo| repo["permissions"]["pull"] != false);
             }
             let page = self.host.page(&Scope::All, url, &body)?;
             Some(
                 page.repositories
                     .into_iter()
-                    .filter(|it| !it.is_disabled)
-                    .map(|it| it.id)
+                    .filter(|repo| !repo.is_disabled)
+                    .map(|repo| repo.id)
                     .collect(),
             )
         };

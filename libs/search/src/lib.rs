@@ -8,6 +8,7 @@
 //! compiled as part of its caller.
 
 pub mod branch_filters;
+mod branch_notices;
 pub mod cluster_view;
 pub mod encryption;
 pub mod excerpt;

@@ -21,7 +21,7 @@ pub enum LogFormat {
 /// Parses filter directives. The audit log is always enabled, regardless of the directives.
 pub(crate) fn filter(directives: &str) -> Result<EnvFilter, TelemetryError> {
     EnvFilter::try_new(with_moved_modules(directives))
-        .and_then(|it| Ok(it.add_directive("audit=info".parse()?)))
+        .and_then(|filter| Ok(filter.add_directive("audit=info".parse()?)))
         .map_err(|error| TelemetryError::Filter {
             filter: directives.to_owned(),
             reason: error.to_string(),

@@ -3,7 +3,7 @@
 use super::convert;
 use crate::{
     branch_filters::{branch_filters, matches_branch},
-    suggestions::branches::BranchNotices,
+    branch_notices::BranchNotices,
 };
 use ax_engine::{EngineError, SkippedDoc, Snapshot};
 use ax_model::{RepoName, RepositoryInfo};

@@ -163,7 +163,7 @@ impl<'r> RevisionSearch<'r> {
                 targets
                     .commits
                     .iter()
-                    .map(|target| self.not_indexed(&target.repo.name, &target.name)),
+                    .map(|target| self.root.not_indexed(&target.repo.name, &target.name)),
             );
             return Ok(None);
         }

@@ -8,7 +8,7 @@ use crate::{
 };
 use ax_common::dates;
 use ax_model::{Code, CodedError};
-use ax_proto::search::{GapKind, Missing, Repository};
+use ax_proto::search::{Missing, Repository};
 use ax_query::{Atom, Matcher, Query, RevisionTerm};
 use std::collections::BTreeSet;
 
@@ -85,19 +85,9 @@ impl RevisionSearch<'_> {
             let unindexed = repos.iter().filter(|repo| {
                 !is_negated && tagged.contains(&repo.name) && !has_branch(repo, &name)
             });
-            gaps.extend(unindexed.map(|repo| self.not_indexed(&repo.name, &name)));
+            gaps.extend(unindexed.map(|repo| self.root.not_indexed(&repo.name, &name)));
         }
         Ok(gaps)
-    }
-
-    pub(crate) fn not_indexed(&self, repo: &str, name: &str) -> Missing {
-        let reason =
-            format!("the revision {name} of {repo} was not searched, because it is not indexed");
-        Missing {
-            kind: GapKind::NotIndexed.into(),
-            revision: name.to_owned(),
-            ..self.root.gap(repo, Code::NoHistory, reason)
-        }
     }
 
     /// Makes each `branch:` filter that is the whole name of a branch or tag match only that name.

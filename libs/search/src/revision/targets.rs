@@ -154,7 +154,7 @@ impl RevisionSearch<'_> {
             let is_possible =
                 !is_indexed && self.root.has_history() && (is_few || !self.knows_tags(&repo.name));
             if repo.branches_left_out.contains(&name) && !tagged.contains(&repo.name) {
-                self.root.record([self.not_indexed(&repo.name, &name)]);
+                self.root.record([self.root.not_indexed(&repo.name, &name)]);
             } else if is_possible
                 || tagged.contains(&repo.name)
                 || !is_branch && is_commit_or_day(&name)

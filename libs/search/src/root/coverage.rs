@@ -29,6 +29,17 @@ impl Root {
         self.with_visibility(self.visibility.clone())
     }
 
+    /// Returns the gap for a branch or tag that exists, but is not indexed.
+    pub(crate) fn not_indexed(&self, repo: &str, name: &str) -> Missing {
+        let reason =
+            format!("the revision {name} of {repo} was not searched, because it is not indexed");
+        Missing {
+            kind: GapKind::NotIndexed.into(),
+            revision: name.to_owned(),
+            ..self.gap(repo, Code::NoHistory, reason)
+        }
+    }
+
     /// Records gaps, except those in repositories that the caller may not read.
     pub fn record(&self, gaps: impl IntoIterator<Item = Missing>) {
         for gap in gaps.into_iter().filter(|gap| gap.repo.is_empty() || self.may_read(&gap.repo)) {

@@ -5,7 +5,7 @@
 //! matches. If none do, it reports the conditions that match nothing on their own. All of this runs
 //! within a time limit.
 
-pub mod branches;
+mod branches;
 mod structure;
 
 use crate::{

@@ -82,7 +82,8 @@ fn indexed(fixture: &Fixture, branch: &str) -> BTreeMap<String, String> {
     let fold = fixture.fold();
     let mut texts = BTreeMap::new();
     for (path, versions) in fold.versions(&fixture.name()) {
-        let of_branch = versions.iter().filter(|it| it.branches.iter().any(|name| name == branch));
+        let of_branch =
+            versions.iter().filter(|version| version.branches.iter().any(|name| name == branch));
         for version in of_branch {
             let text = fold.text(version).map(|text| String::from_utf8(text.to_vec()).unwrap());
             texts.insert(path.clone(), text.unwrap_or_else(|reason| reason.as_str().to_owned()));

@@ -73,7 +73,7 @@ async fn declared_key_works_within_its_scope_until_it_is_removed() {
         (generate("ingest").await.unwrap(), generate("admin").await.unwrap());
     let add_remote = format!("repos add http://127.0.0.1:{}/a.git --name a", free_port().unwrap());
     let [add_folder, add_file] =
-        ["", "file://"].map(|it| format!("repos add {it}{}", folder.path().display()));
+        ["", "file://"].map(|scheme| format!("repos add {scheme}{}", folder.path().display()));
     let with_both = vec![
         (&ingest, add_remote.as_str(), ""),
         (&ingest, &add_folder, "AX-A017"), // it has the admin token
@@ -106,8 +106,9 @@ async fn generate(scope: &str) -> anyhow::Result<[String; 2]> {
         .output()
         .await?;
     let printed = String::from_utf8(printed.stdout)?;
-    Ok(["axk_", "[keys."]
-        .map(|start| printed.split("\n\n").filter(|it| it.starts_with(start)).collect()))
+    Ok(["axk_", "[keys."].map(|start| {
+        printed.split("\n\n").filter(|paragraph| paragraph.starts_with(start)).collect()
+    }))
 }
 
 async fn drill(folder: &Path, client: &Client) -> anyhow::Result<()> {

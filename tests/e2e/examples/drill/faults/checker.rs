@@ -124,14 +124,14 @@ impl Checker {
 
     pub fn totals(&self) -> String {
         let sum = |count: fn(&Shard) -> usize| {
-            self.shards.iter().map(|it| count(&it.borrow())).sum::<usize>()
+            self.shards.iter().map(|shard| count(&shard.borrow())).sum::<usize>()
         };
         format!(
             "{} pushes, {} changes, {} manifests in {} epochs",
             self.lines.borrow().len(),
-            sum(|it| it.changes.len()),
-            sum(|it| it.manifests.len()),
-            sum(|it| it.manifests.chunk_by(|a, b| a.epoch == b.epoch).count())
+            sum(|shard| shard.changes.len()),
+            sum(|shard| shard.manifests.len()),
+            sum(|shard| shard.manifests.chunk_by(|a, b| a.epoch == b.epoch).count())
         )
     }
 

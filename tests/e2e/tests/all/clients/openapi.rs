@@ -98,7 +98,7 @@ async fn responses_match_the_openapi_description() {
                 // format. The next test covers their successful responses. Keys, grants and users
                 // are also unavailable without an admin token.
                 let is_of_access =
-                    ["/me", "/keys", "/grants", "/people"].iter().any(|it| path.contains(it));
+                    ["/me", "/keys", "/grants", "/people"].iter().any(|part| path.contains(part));
                 let status = if (is_of_access || method == "post" && path.ends_with("/plugins"))
                     && !answer.status().is_success()
                     || [
@@ -172,7 +172,8 @@ async fn jobs_tasks_replays_and_drains_answer_as_described() {
     let member_of = async |role: &str| {
         let has_joined = async || {
             let status = ask("status", &[], None).await;
-            let found = status["members"].as_array().unwrap().iter().find(|it| it["role"] == role);
+            let found =
+                status["members"].as_array().unwrap().iter().find(|member| member["role"] == role);
             Ok(found.context("it is no member")?["id"].as_str().unwrap().to_owned())
         };
         eventually(Duration::from_secs(180), role, has_joined).await.unwrap()
@@ -271,8 +272,9 @@ async fn every_operation_that_changes_something_needs_the_token() {
     let (http, mut num_refused) = (reqwest::Client::new(), 0);
     let paths = description["paths"].as_object().unwrap().iter();
     let only_reads = |path: &str| path.contains("/x/") || path.ends_with("/ask");
-    for (path, operations) in paths.filter(|it| !only_reads(it.0)) {
-        for (method, operation) in operations.as_object().unwrap().iter().filter(|it| it.0 != "get")
+    for (path, operations) in paths.filter(|entry| !only_reads(entry.0)) {
+        for (method, operation) in
+            operations.as_object().unwrap().iter().filter(|entry| entry.0 != "get")
         {
             let url = format!("{}{}", server.api().base(), addresses(path, operation)[0]);
             let request = http.request(method.to_uppercase().parse().unwrap(), url);
@@ -301,7 +303,7 @@ fn addresses(path: &str, operation: &Value) -> Vec<String> {
     for parameter in operation["parameters"].as_array().unwrap() {
         let name = parameter["name"].as_str().unwrap();
         assert_ne!(parameter["description"], "", "{name}");
-        let value = VALUES.split(' ').find_map(|it| it.strip_prefix(name)?.strip_prefix('='));
+        let value = VALUES.split(' ').find_map(|entry| entry.strip_prefix(name)?.strip_prefix('='));
         let id = ax_cluster::monitors::derive_id(&["anybody", "main"]);
         let value = value.or(["monitor", "search"].contains(&name).then_some(&id));
         let value =

@@ -28,10 +28,10 @@ impl Watch<'_> {
         let began = Instant::now();
         cause.await;
         let repos: Vec<Repo> =
-            self.host.state().repos.values().filter(|it| !it.private).cloned().collect();
-        let wanted: BTreeSet<_> = repos.iter().map(|it| self.host.name(&it.path)).collect();
+            self.host.state().repos.values().filter(|repo| !repo.private).cloned().collect();
+        let wanted: BTreeSet<_> = repos.iter().map(|repo| self.host.name(&repo.path)).collect();
         let plain = |names: &BTreeSet<String>| -> BTreeSet<_> {
-            names.iter().map(|it| it.replace("-renamed", "")).collect()
+            names.iter().map(|name| name.replace("-renamed", "")).collect()
         };
         let staying = &plain(&self.before) & &plain(&wanted);
         let check = async || {
@@ -41,7 +41,7 @@ impl Watch<'_> {
             ensure!(now == wanted, "{:?} differ", &now ^ &wanted);
             let archived = self.api.count(&format!("{WORD} archived:only")).await?;
             ensure!(
-                archived == repos.iter().filter(|it| it.archived).count() as u64,
+                archived == repos.iter().filter(|repo| repo.archived).count() as u64,
                 "{archived} are archived"
             );
             Ok(())
@@ -64,18 +64,18 @@ async fn public_reader_finds_exactly_the_hosts_public_repositories() {
 
 /// `rules` is the configuration that hides private repositories from the user.
 async fn live(rules: &str) {
-    let count =
-        std::env::var_os("AX_REPOSITORIES").map_or(12, |it| it.to_string_lossy().parse().unwrap());
+    let count = std::env::var_os("AX_REPOSITORIES")
+        .map_or(12, |text| text.to_string_lossy().parse().unwrap());
     let (some, seconds) = ((count / 100usize).max(1), (count / 200).max(1));
     let group = |nth: usize| nth * some..(nth + 1) * some;
     let host = &Double::start("github", count).await;
-    host.change(3 * count, |it| (it.path, it.private) = (SECRET_REPO.into(), true));
+    host.change(3 * count, |repo| (repo.path, repo.private) = (SECRET_REPO.into(), true));
     let config = declared(host, &format!("sync_seconds = {seconds}\n{rules}"));
     let (mut server, ingest) = serve(&[host], &config).await;
     let api = &server.api().with_token(ADMIN_TOKEN).unwrap();
     let mut watch = Watch { host, api: api.as_person("ann", "").unwrap(), before: BTreeSet::new() };
     let add = |ids: std::ops::Range<usize>| {
-        ids.for_each(|id| host.change(count + id, |it| it.path = format!("acme/new{id}")))
+        ids.for_each(|id| host.change(count + id, |repo| repo.path = format!("acme/new{id}")))
     };
     let change = async |nth, how: fn(&mut Repo)| group(nth).for_each(|id| host.change(id, how));
     let delete = async |nth| host.state().repos.retain(|id, _| !group(nth).contains(id));
@@ -84,9 +84,9 @@ async fn live(rules: &str) {
     let num_indexed = count + usize::from(!rules.contains("exclude"));
     api.wait_for_count(WORD, num_indexed as u64, WITHIN).await.unwrap();
     watch.until_true("added", async { add(group(0)) }).await;
-    watch.until_true("renamed", change(0, |it| it.path += "-renamed")).await;
-    watch.until_true("archived", change(1, |it| it.archived = true)).await;
-    watch.until_true("made private", change(2, |it| it.private = true)).await;
+    watch.until_true("renamed", change(0, |repo| repo.path += "-renamed")).await;
+    watch.until_true("archived", change(1, |repo| repo.archived = true)).await;
+    watch.until_true("made private", change(2, |repo| repo.private = true)).await;
     watch.until_true("deleted", delete(3)).await;
 
     host.state().revoke_after = Some(1);
@@ -98,7 +98,7 @@ async fn live(rules: &str) {
     let tell = async |action, nth| {
         futures::future::join_all(group(nth).map(|id| webhook(&ingest, host, action, id))).await;
     };
-    change(4, |it| it.private = true).await;
+    change(4, |repo| repo.private = true).await;
     watch.until_true("made private, by webhook", tell("privatized", 4)).await;
     delete(5).await;
     watch.until_true("deleted, by webhook", tell("deleted", 5)).await;
@@ -107,7 +107,7 @@ async fn live(rules: &str) {
     assert!(!server.log().unwrap().contains(TOKEN));
     server.no_panics().unwrap();
 
-    change(6, |it| it.path += "-renamed").await;
+    change(6, |repo| repo.path += "-renamed").await;
     says(api, "sync acme", "unchanged").await;
     watch
         .until_true("renamed, and killed", async { server.kill_and_restart().await.unwrap() })
@@ -121,7 +121,7 @@ async fn live(rules: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unlisted_repository_is_not_public_and_a_reused_name_inherits_nothing() {
     let host = &Double::start("github", 4).await;
-    host.change(0, |it| it.private = true);
+    host.change(0, |repo| repo.private = true);
     let rules = format!(
         "sync_seconds = 1\n{}[grants.open]\neverybody = true\npublic = true",
         with_sign_in("")
@@ -141,7 +141,7 @@ async fn unlisted_repository_is_not_public_and_a_reused_name_inherits_nothing() 
     let name = host.name(&private.path);
     // Until git can fetch the new repository, all files under this name belong to the old one.
     host.state().refuses_git = true;
-    host.change(9, |it| it.path = private.path);
+    host.change(9, |repo| repo.path = private.path);
     let search = async || watch.api.search(WORD, &[("all", "true")]).await.unwrap();
     let is_failing = async || {
         assert!(!search().await["files"].to_string().contains(&name), "the former is found");
