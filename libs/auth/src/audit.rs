@@ -73,9 +73,9 @@ pub struct Audited {
 }
 
 impl Audited {
-    /// Returns a response extension that adds `details` to the audit entry.
-    pub fn with(details: Value) -> axum::Extension<Self> {
-        axum::Extension(Self { person: None, details })
+    /// Adds `details` to the audit entry.
+    pub fn with(details: Value) -> Self {
+        Self { person: None, details }
     }
 }
 

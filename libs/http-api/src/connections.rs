@@ -85,9 +85,9 @@ pub(super) async fn submit(
     let name = named(&state, &path).await?.name;
     Ok((
         StatusCode::ACCEPTED,
-        Audited::with(
+        Extension(Audited::with(
             json!({"name": name, "action": request.action, "allow_removals": request.allow_removals}),
-        ),
+        )),
         Json(require_cluster(&state)?.submit_connection_task(name, request).await?),
     ))
 }
@@ -114,7 +114,7 @@ pub(super) async fn task(
 fn accepted(body: ConnectionBody) -> (StatusCode, Extension<Audited>, Json<ConnectionBody>) {
     (
         StatusCode::ACCEPTED,
-        Audited::with(json!({"name": body.name, "settings": body.settings})),
+        Extension(Audited::with(json!({"name": body.name, "settings": body.settings}))),
         Json(body),
     )
 }

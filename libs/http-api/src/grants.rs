@@ -10,7 +10,7 @@ use ax_auth::Audited;
 use ax_cluster::replication::next_number;
 use ax_model::{Code, CodedError};
 use ax_proto::access::{Grant, NamedGrant};
-use axum::{Json, extract::Request};
+use axum::{Extension, Json, extract::Request};
 use serde_json::json;
 
 pub(super) async fn list(call: CallerContext) -> Result<Json<GrantsBody>, HttpError> {
@@ -68,7 +68,7 @@ pub(super) async fn add(
     };
     call.gate.update(&name, put).await?;
     let body = GrantBody { name, declared: false, grant };
-    Ok((Audited::with(json!(body)), Json(body)))
+    Ok((Extension(Audited::with(json!(body))), Json(body)))
 }
 
 pub(super) async fn remove(
@@ -93,7 +93,7 @@ pub(super) async fn remove(
     };
     call.gate.update(name, remove).await?;
     let body = GrantBody { name: name.to_owned(), declared: false, grant: before.into_inner() };
-    Ok((Audited::with(json!(body)), Json(body)))
+    Ok((Extension(Audited::with(json!(body))), Json(body)))
 }
 
 fn refuse_declared(call: &CallerContext, name: &str) -> Result<(), CodedError> {

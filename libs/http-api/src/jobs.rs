@@ -8,7 +8,7 @@ use ax_access::Scope;
 use ax_auth::Audited;
 use ax_cluster::jobs::{Job, job::Task};
 use ax_model::{Code, CodedError};
-use axum::{Json, extract::Request};
+use axum::{Extension, Json, extract::Request};
 use http::StatusCode;
 use serde_json::json;
 
@@ -25,7 +25,7 @@ pub(super) async fn submit(
     }
     let details = json!(task);
     let job = require_cluster(&state)?.submit(task).await?;
-    Ok((StatusCode::ACCEPTED, Audited::with(details), Json(job)))
+    Ok((StatusCode::ACCEPTED, Extension(Audited::with(details)), Json(job)))
 }
 
 pub(super) async fn show(state: CallerContext, path: PathParams) -> Result<Json<Job>, HttpError> {

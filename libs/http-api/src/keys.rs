@@ -6,7 +6,7 @@ use crate::{
 };
 use ax_api::access::{CreatedKey, KeyBody, KeysBody};
 use ax_auth::Audited;
-use axum::{Json, extract::Request};
+use axum::{Extension, Json, extract::Request};
 use serde_json::json;
 
 pub(super) async fn list(call: CallerContext) -> Result<Json<KeysBody>, HttpError> {
@@ -19,7 +19,7 @@ pub(super) async fn create(
 ) -> Result<impl Reply<CreatedKey>, HttpError> {
     let wanted = parse_json_body(request, r#"{"name": "ci", "scope": "search"}"#).await?;
     let created = call.gate.create_key(&call.caller, wanted).await?;
-    Ok((Audited::with(json!({"key": created.key})), Json(created)))
+    Ok((Extension(Audited::with(json!({"key": created.key}))), Json(created)))
 }
 
 pub(super) async fn revoke(
@@ -27,5 +27,5 @@ pub(super) async fn revoke(
     path: PathParams,
 ) -> Result<impl Reply<KeyBody>, HttpError> {
     let key = call.gate.revoke_key(&call.caller, path_param(&path, "key")).await?;
-    Ok((Audited::with(json!({"key": key})), Json(key)))
+    Ok((Extension(Audited::with(json!({"key": key}))), Json(key)))
 }

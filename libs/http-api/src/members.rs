@@ -8,7 +8,7 @@ use ax_api::cluster::{DrainBody, DrainedBody, DrainingBody};
 use ax_auth::Audited;
 use ax_cluster::{DrainRequest, confirms_drains};
 use ax_model::{Code, CodedError};
-use axum::{Json, extract::Request};
+use axum::{Extension, Json, extract::Request};
 use http::StatusCode;
 use serde_json::json;
 
@@ -27,7 +27,7 @@ pub(super) async fn drain(
     let members: Vec<_> = asked.into_iter().map(|member| member.id).collect();
     Ok((
         StatusCode::ACCEPTED,
-        Audited::with(json!({"members": members, "force": force})),
+        Extension(Audited::with(json!({"members": members, "force": force}))),
         Json(DrainingBody { members, confirming }),
     ))
 }

@@ -6,7 +6,7 @@ use ax_api::access::{CallerBody, PeopleBody, PersonBody};
 use ax_auth::{Audited, Credential};
 use ax_model::{Code, CodedError};
 use ax_proto::access::Person;
-use axum::Json;
+use axum::{Extension, Json};
 use serde_json::json;
 
 /// Returns the caller's identity, scope and grants.
@@ -61,7 +61,7 @@ pub(super) async fn remove(
     let person = named(&call, &path)?;
     call.gate.sign_out_everywhere(&person).await?;
     Ok((
-        Audited::with(json!({"name": person.name, "person": person.id})),
+        Extension(Audited::with(json!({"name": person.name, "person": person.id}))),
         Json(PersonBody::from(&person)),
     ))
 }

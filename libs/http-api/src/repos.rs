@@ -26,7 +26,7 @@ use ax_proto::{
 };
 use ax_search::root::{RepositoryPage, Root, Visibility};
 use axum::{
-    Json,
+    Extension, Json,
     extract::{RawQuery, Request},
 };
 use http::StatusCode;
@@ -245,9 +245,9 @@ pub(super) async fn remove(
 
 fn accepted(registration: &Registration) -> impl Reply<KnownRepository> + use<> {
     let body = registered(registration);
-    let audited = Audited::with(
+    let audited = Extension(Audited::with(
         json!({"name": body.name, "source": body.source, "public": body.facts.public}),
-    );
+    ));
     (StatusCode::ACCEPTED, audited, Json(body))
 }
 

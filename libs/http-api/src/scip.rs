@@ -145,5 +145,5 @@ fn shown(upload: &Upload, reader: &Root) -> ScipUploadBody {
 }
 
 fn audited(body: &ScipUploadBody) -> Extension<Audited> {
-    Audited::with(json!({"id": body.id, "repo": body.repo, "commit": body.commit}))
+    Extension(Audited::with(json!({"id": body.id, "repo": body.repo, "commit": body.commit})))
 }

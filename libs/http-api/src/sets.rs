@@ -12,7 +12,7 @@ use ax_model::{Code, CodedError};
 use ax_proto::access::RepositorySet;
 use ax_query::{Matcher, is_set_name};
 use ax_search::root::sets::Sets;
-use axum::{Json, extract::Request};
+use axum::{Extension, Json, extract::Request};
 use serde_json::json;
 use std::time::Duration;
 
@@ -56,7 +56,7 @@ pub(super) async fn add(
     };
     update(&call, &wanted.name, put).await?;
     let body = with_globs(wanted);
-    Ok((Audited::with(json!(body)), Json(body)))
+    Ok((Extension(Audited::with(json!(body))), Json(body)))
 }
 
 pub(super) async fn remove(
@@ -73,7 +73,7 @@ pub(super) async fn remove(
     };
     update(&call, &name, remove).await?;
     let body = with_globs(before.into_inner());
-    Ok((Audited::with(json!(body)), Json(body)))
+    Ok((Extension(Audited::with(json!(body))), Json(body)))
 }
 
 /// Changes a set, and waits until searches on this node see the change.

@@ -7,7 +7,7 @@ use crate::{
 use ax_api::cluster::{AskedRebuildBody, RebuildsBody};
 use ax_auth::Audited;
 use ax_model::{Code, CodedError};
-use axum::Json;
+use axum::{Extension, Json};
 use http::StatusCode;
 use serde_json::json;
 
@@ -39,9 +39,9 @@ pub(super) async fn rebuild_all(
 }
 
 fn accepted(asked: Vec<RequestedRebuild>) -> impl Reply<RebuildsBody> {
-    let audited = Audited::with(
+    let audited = Extension(Audited::with(
         json!({"shards": asked.iter().map(|rebuild| rebuild.shard.0).collect::<Vec<_>>()}),
-    );
+    ));
     let shards = asked.into_iter().map(AskedRebuildBody::from).collect();
     (StatusCode::ACCEPTED, audited, Json(RebuildsBody { shards }))
 }

@@ -14,7 +14,7 @@ use ax_api::{
 };
 use ax_auth::Audited;
 use ax_model::Offset;
-use axum::{Json, extract::RawQuery};
+use axum::{Extension, Json, extract::RawQuery};
 use serde_json::json;
 
 pub(super) const PARAMETERS: &[&str] = &["brief", "repositories"];
@@ -41,6 +41,6 @@ pub(super) async fn replay(
     let shard = path_shard(&path)?;
     let offset = Offset(path_number(&path, "offset")?);
     let version = require_admin(&state)?.replay(state.root.sharding(), shard, offset).await?;
-    let audited = Audited::with(json!({"shard": shard.0, "offset": offset.0}));
+    let audited = Extension(Audited::with(json!({"shard": shard.0, "offset": offset.0})));
     Ok((audited, Json(ReplayedBody { version: version.to_string() })))
 }

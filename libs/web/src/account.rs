@@ -15,7 +15,7 @@ use ax_auth::{Audited, Credential};
 use ax_http_api::{CallerContext, HttpState, me, read_request_body};
 use ax_model::{Code, CodedError};
 use axum::{
-    Json, Router,
+    Extension, Json, Router,
     extract::{Request, State},
     response::{IntoResponse, Redirect, Response},
     routing::{MethodRouter, post},
@@ -80,7 +80,7 @@ async fn create_key(call: CallerContext, fields: Params) -> Result<Response, Cod
             pre id="secret" tabindex="0" { (Name(&secret)) }
         }
     };
-    Ok((Audited::with(json!({"key": key})), show(&call, notice).await?).into_response())
+    Ok((Extension(Audited::with(json!({"key": key}))), show(&call, notice).await?).into_response())
 }
 
 async fn revoke_key(call: CallerContext, fields: Params) -> Result<Response, CodedError> {
@@ -105,7 +105,7 @@ async fn sign_out(call: CallerContext, _: Params) -> Result<Response, CodedError
 }
 
 fn done(details: Value) -> Response {
-    (Audited::with(details), Redirect::to("/account")).into_response()
+    (Extension(Audited::with(details)), Redirect::to("/account")).into_response()
 }
 
 async fn ask_login(visit: Visit) -> Result<Response, CodedError> {
@@ -135,7 +135,7 @@ async fn confirm_login(call: CallerContext, fields: Params) -> Result<Response, 
     let body = html! {
         div class="hero" { h1 { code { "ax" } " is signed in" } p { "Return to your terminal." } }
     };
-    let audited = Audited::with(json!({"session": id_of_hash(hash), "scope": scope}));
+    let audited = Extension(Audited::with(json!({"session": id_of_hash(hash), "scope": scope})));
     Ok((audited, private(&call, "ax login", &body)).into_response())
 }
 

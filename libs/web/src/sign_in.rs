@@ -91,7 +91,7 @@ async fn finish_link(State(state): State<HttpState>, path: PathParams, request: 
     match linked.await {
         Err(fault) => failed(&fault, "/account"),
         Ok((login, flow)) => {
-            (Audited::with(json!({"host": host, "login": login})), back(&state, &flow))
+            (Extension(Audited::with(json!({"host": host, "login": login}))), back(&state, &flow))
                 .into_response()
         }
     }

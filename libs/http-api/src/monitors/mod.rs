@@ -171,7 +171,7 @@ async fn readable_events(
 
 fn audited(monitor: &Monitor) -> Extension<Audited> {
     let targets: Vec<_> = monitor.targets.iter().map(redacted_address).collect();
-    Audited::with(json!({"id": monitor.id, "name": monitor.name, "targets": targets}))
+    Extension(Audited::with(json!({"id": monitor.id, "name": monitor.name, "targets": targets})))
 }
 
 async fn shown(call: &CallerContext, monitor: &Monitor) -> MonitorBody {

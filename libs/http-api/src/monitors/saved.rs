@@ -9,7 +9,7 @@ use ax_api::monitors::{NewSavedSearch, SavedSearchBody, SavedSearchesBody};
 use ax_auth::Audited;
 use ax_cluster::monitors::SavedSearch;
 use ax_search::query_parsing;
-use axum::{Json, extract::Request};
+use axum::{Extension, Json, extract::Request};
 use serde_json::json;
 
 /// Returns the caller's searches and then the shared ones, without waiting for them to load.
@@ -48,7 +48,7 @@ pub(crate) async fn add(
     };
     let search = owned::save(&call, &name, new.replace, build).await?;
     Ok((
-        Audited::with(json!({"id": search.id, "shared": search.shared})),
+        Extension(Audited::with(json!({"id": search.id, "shared": search.shared}))),
         Json(shown(&call, search)),
     ))
 }

@@ -16,7 +16,7 @@ use ax_plugins::{
     api::{ChangedBody, NewRelease, NewTrial, TrialBody},
 };
 use ax_telemetry::blocking;
-use axum::{Json, extract::Request};
+use axum::{Extension, Json, extract::Request};
 use base64::{Engine, prelude::BASE64_STANDARD};
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -40,7 +40,7 @@ pub(super) async fn publish(
         .publish(unpacked(package).await?, signature, &call.caller.name)
         .await?;
     let details = json!({"plugin": release.manifest.id(), "digest": release.digest, "author": release.signature.author});
-    Ok((Audited::with(details), Json(release)))
+    Ok((Extension(Audited::with(details)), Json(release)))
 }
 
 pub(super) async fn change(
@@ -60,9 +60,9 @@ pub(super) async fn change(
         installation: catalogue.installed.get(name).cloned(),
     };
     Ok((
-        Audited::with(
+        Extension(Audited::with(
             json!({"change": change, "version": body.installation.as_ref().map(|installed| &installed.version)}),
-        ),
+        )),
         Json(body),
     ))
 }
@@ -83,7 +83,7 @@ pub(super) async fn begin_trial(
     }
     let details = json!({"digest": package.digest});
     call.root.plugins()?.begin_trial(package, config).await?;
-    Ok((Audited::with(details), Json(TrialBody::default())))
+    Ok((Extension(Audited::with(details)), Json(TrialBody::default())))
 }
 
 pub(super) async fn trial(

@@ -317,7 +317,7 @@ async fn signed_webhook_triggers_an_immediate_check() {
     assert_eq!(status, StatusCode::UNAUTHORIZED.as_u16());
     assert!(answer.contains("AX-A009"), "{answer}");
     let (status, answer) = push(&app, "/webhooks/gitlab", None, body).await;
-    assert!(status == 401 && answer.contains("no secret"), "{answer}");
+    assert!(status == 401 && answer.contains("the header is missing"), "{answer}");
     let (status, answer) = push(&app, "/webhooks/other", None, body).await;
     assert!(status == 404 && answer.contains("AX-A004"), "{answer}");
     let large = vec![b' '; webhook::MAX_BODY_BYTES + 1];
