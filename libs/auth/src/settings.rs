@@ -99,7 +99,7 @@ pub struct OidcSection {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CodeHostSection {
-    /// Type of the code host: `github`, `gitlab`, `gitea` or `forgejo`.
+    /// The kind of a code host that supports linked accounts, such as `github`.
     pub kind: String,
     /// URL of the code host, as given in its connections.
     pub url: String,

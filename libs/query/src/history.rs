@@ -3,7 +3,9 @@
 //! The filters exist only in a query that selects history. Elsewhere, text such as `message:/x/`
 //! must keep its meaning, so the parser looks for the setting before it starts.
 
-use crate::{Filter, Matcher, QueryError, QueryErrorKind::BadValue, Setting, quote::quoted};
+use crate::{
+    Filter, Matcher, QueryError, QueryErrorKind::BadValue, SearchMode, Setting, quote::quoted,
+};
 use ax_common::dates;
 use std::{fmt, ops::Range};
 
@@ -94,8 +96,13 @@ pub fn mentions_history(text: &str) -> bool {
 
 /// Returns the error for a filter or setting that applies only to files.
 pub(crate) fn unavailable(what: &str, span: Range<usize>) -> QueryError {
+    let filters = Filter::ALL.iter().filter(|filter| !matches!(filter, Filter::Setting(_)));
+    let names: Vec<_> = filters
+        .filter(|filter| filter.supports(SearchMode::History))
+        .map(|filter| filter.name())
+        .collect();
     QueryError::new(BadValue, span, format!("{what} is not available in a history search"))
-        .hint("use repo:, file:, lang:, branch:, author:, message:, before: or after:")
+        .hint(format!("use one of these filters: {}", names.join(", ")))
 }
 
 impl fmt::Display for HistoryScope {

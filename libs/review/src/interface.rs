@@ -7,6 +7,7 @@ use super::{
     secrets::masked,
 };
 use ax_api::review::InterfaceChange;
+use ax_syntax::{ModuleUnit, module_unit};
 use std::collections::{HashMap, HashSet};
 
 /// Returns each change without its callers, together with the old definition.
@@ -134,20 +135,16 @@ fn describe(change: &str, old: &Declared, new: Option<&Declared>) -> InterfaceCh
 
 /// Returns the unit within which a definition can move without affecting its callers.
 fn module(definition: &Declared) -> &str {
-    match definition.language {
-        "Go" | "Java" | "Kotlin" | "Scala" => {
-            definition.path.rsplit_once('/').map_or("", |(folder, _)| folder)
-        }
-        "C" | "C++" | "C#" | "Swift" => "",
-        "Python" | "Rust" | "JavaScript" | "TypeScript" | "TSX"
-            if !definition.path.ends_with(".pyi") =>
-        {
+    match module_unit(definition.language) {
+        ModuleUnit::Directory => definition.path.rsplit_once('/').map_or("", |(folder, _)| folder),
+        ModuleUnit::Repository => "",
+        ModuleUnit::Stem if !definition.path.ends_with(".pyi") => {
             let stem = definition.path.rsplit_once('.').map_or(&*definition.path, |(stem, _)| stem);
             ["/__init__", "/mod", "/index"]
                 .iter()
                 .find_map(|end| stem.strip_suffix(end))
                 .unwrap_or(stem)
         }
-        _ => &definition.path,
+        ModuleUnit::File | ModuleUnit::Stem => &definition.path,
     }
 }

@@ -9,7 +9,7 @@ use linguist::definitions;
 use crate::grammar::{self, Grammar};
 use crate::identifiers::{IdentifierRules, PLAIN};
 use crate::language_names::{MORE_NAMES, USUAL};
-use crate::language_row::{NameResolution, Scanner, Symbols};
+use crate::language_row::{Declarations, ModuleUnit, NameResolution, Scanner, Symbols};
 use crate::language_table::TABLE;
 use crate::{c_family, scanners};
 
@@ -52,6 +52,12 @@ impl Language {
     /// Checks whether the language has a grammar, which highlighting and structural search need.
     pub fn has_grammar(&self) -> bool {
         self.grammar.is_some()
+    }
+
+    /// Returns the syntax of declarations, if navigation follows declared types with generic rules.
+    pub fn declarations(&self) -> Option<Declarations> {
+        let NameResolution::DeclaredTypes(syntax) = self.name_resolution else { return None };
+        Some(syntax)
     }
 
     /// Checks whether a search for `wanted` matches files in this language.
@@ -166,6 +172,11 @@ impl IdentifierRules {
 /// Checks whether a namespace or package declaration can apply to the rest of a file.
 pub fn has_file_namespaces(language: &str) -> bool {
     find_row(language).is_some_and(|(index, _)| TABLE[index].has_file_namespaces)
+}
+
+/// Returns the unit within which a language's definitions can move without affecting their callers.
+pub fn module_unit(language: &str) -> ModuleUnit {
+    find_row(language).map_or(ModuleUnit::File, |(index, _)| TABLE[index].module)
 }
 
 /// A language, and the languages whose definitions it uses without bindings. The relation is

@@ -17,6 +17,7 @@ pub(crate) struct Row {
     pub symbols: Symbols,
     /// Whether a namespace or package declaration can apply to the rest of the file.
     pub has_file_namespaces: bool,
+    pub module: ModuleUnit,
     /// A query, highlighting, structural search and name resolution all need a grammar.
     pub grammar: Option<GrammarRules>,
 }
@@ -34,6 +35,7 @@ impl Row {
             related: &[],
             symbols,
             has_file_namespaces: false,
+            module: ModuleUnit::File,
             grammar: None,
         }
     }
@@ -53,9 +55,8 @@ pub enum NameResolution {
     /// grammar.
     Scopes,
     /// The generic rules, and the types that variables declare or construct. A capitalised
-    /// qualifier is assumed to be a type. The syntax of each such language is in
-    /// `libs/resolve/src/lower/other/types.rs`.
-    DeclaredTypes,
+    /// qualifier is assumed to be a type.
+    DeclaredTypes(Declarations),
     /// The rules of C, or of C++ for a header with its syntax.
     C,
     /// The rules of C++.
@@ -70,6 +71,43 @@ pub enum NameResolution {
     Rust,
     /// The rules of JavaScript and TypeScript.
     Script,
+}
+
+/// How a language writes the types of its variables.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Declarations {
+    /// Whether a type can precede the name, as in `Store store`.
+    pub type_before: bool,
+    /// Whether a type can follow the name, as in `store: Store`.
+    pub type_after: bool,
+    /// The syntax of a constructor call.
+    pub constructor: Constructor,
+    /// The keyword and the separator of a statement that imports one type, if there is one.
+    pub import: Option<(&'static str, char)>,
+}
+
+/// The syntax of a constructor call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Constructor {
+    /// `new Store()`.
+    Keyword,
+    /// `Store()`, optionally after `new`.
+    Call,
+    /// `Store.new`.
+    Method,
+}
+
+/// The unit within which a definition can move without affecting its callers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ModuleUnit {
+    /// The file.
+    File,
+    /// The path without its extension, where a file such as `index.js` stands for its directory.
+    Stem,
+    /// The directory.
+    Directory,
+    /// The whole repository.
+    Repository,
 }
 
 /// The source of a language's definitions, comments and strings.

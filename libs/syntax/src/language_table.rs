@@ -17,14 +17,18 @@
 //! variant, and the compiler reports where `ax-resolve` must handle it.
 //!
 //! For symbols without a grammar, replace steps 1 and 3 with a module in `scanners/` and a
-//! [`Scanner`] variant.
+//! [`Scanner`] variant. Notebooks have their own list of comment marks, in `libs/git/src/notebook`,
+//! because most kernel languages have no row.
 
 use crate::identifiers::{IdentifierRules, PLAIN};
 use crate::language_row::NameResolution::{
     ByName, C, Cpp, DeclaredTypes, Go, Java, Python, Rust, Scopes, Script,
 };
 use crate::language_row::{
-    GrammarRules, Guard, Row, Scanner, Shape, SpecialFrames, Symbols, Words,
+    Constructor::{Call, Keyword, Method},
+    Declarations, GrammarRules, Guard,
+    ModuleUnit::{Directory, File, Repository, Stem},
+    Row, Scanner, Shape, SpecialFrames, Symbols, Words,
 };
 use crate::parser::masking::{non_ascii_in_brace_ranges, unfinished_annotations};
 use crate::parser::scanner_state::{PYTHON, RUBY, checked};
@@ -48,6 +52,27 @@ const ASYNC_STATEMENT: SpecialFrames = (Shape::Statement, &["class C { async voi
 const ALIASED_TYPE: SpecialFrames = (Shape::GenericType, &["type T = …;", "…"]);
 const FIELD_TYPE: SpecialFrames = (Shape::GenericType, &["class C { … v; };", "…"]);
 
+const C_SHARP_TYPES: Declarations =
+    Declarations { type_before: true, type_after: false, constructor: Keyword, import: None };
+const DART_TYPES: Declarations =
+    Declarations { type_before: true, type_after: false, constructor: Call, import: None };
+const JVM_TYPES: Declarations = Declarations {
+    type_before: false,
+    type_after: true,
+    constructor: Call,
+    import: Some(("import ", '.')),
+};
+const PHP_TYPES: Declarations = Declarations {
+    type_before: true,
+    type_after: false,
+    constructor: Keyword,
+    import: Some(("use ", '\\')),
+};
+const RUBY_TYPES: Declarations =
+    Declarations { type_before: false, type_after: false, constructor: Method, import: None };
+const SWIFT_TYPES: Declarations =
+    Declarations { type_before: false, type_after: true, constructor: Call, import: None };
+
 const PHP_GLOBALS: &[&str] =
     &["GLOBALS", "_SERVER", "_GET", "_POST", "_FILES", "_COOKIE", "_SESSION", "_REQUEST", "_ENV"];
 
@@ -56,7 +81,7 @@ const PHP_GLOBALS: &[&str] =
 pub(crate) static TABLE: &[Row] = &[
     Row {
         languages: &[("C", C), ("Objective-C", Scopes)],
-        identifiers: IdentifierRules { letters: "$", ..PLAIN }, related: C_FAMILY,
+        identifiers: IdentifierRules { letters: "$", ..PLAIN }, related: C_FAMILY, module: Repository,
         symbols: Symbols::Scanner(Scanner::CFamily), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_c::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -66,8 +91,8 @@ pub(crate) static TABLE: &[Row] = &[
         }),
     },
     Row {
-        languages: &[("C#", DeclaredTypes)],
-        identifiers: PLAIN, related: &["F#", "Visual Basic .NET"],
+        languages: &[("C#", DeclaredTypes(C_SHARP_TYPES))],
+        identifiers: PLAIN, related: &["F#", "Visual Basic .NET"], module: Repository,
         symbols: Symbols::Query(include_str!("../queries/c_sharp.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_c_sharp::LANGUAGE, guard: Guard::None, rewrites: rewrite::C_SHARP,
@@ -79,7 +104,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("C++", Cpp), ("Cuda", Cpp), ("Objective-C++", Scopes)],
-        identifiers: IdentifierRules { letters: "$", ..PLAIN }, related: C_FAMILY,
+        identifiers: IdentifierRules { letters: "$", ..PLAIN }, related: C_FAMILY, module: Repository,
         symbols: Symbols::Scanner(Scanner::CFamily), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_cpp::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -89,8 +114,8 @@ pub(crate) static TABLE: &[Row] = &[
         }),
     },
     Row {
-        languages: &[("Dart", DeclaredTypes)],
-        identifiers: IdentifierRules { has_generated_names: true, ..PLAIN }, related: &[],
+        languages: &[("Dart", DeclaredTypes(DART_TYPES))],
+        identifiers: IdentifierRules { has_generated_names: true, ..PLAIN }, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/dart.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_dart::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -101,7 +126,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Elixir", Scopes)],
-        identifiers: IdentifierRules { suffixes: "?!", ..PLAIN }, related: &["Erlang"],
+        identifiers: IdentifierRules { suffixes: "?!", ..PLAIN }, related: &["Erlang"], module: File,
         symbols: Symbols::Query(include_str!("../queries/elixir.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_elixir::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -112,7 +137,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Erlang", Scopes)],
-        identifiers: IdentifierRules { joiners: "@", quotes: "'", ..PLAIN }, related: &["Elixir"],
+        identifiers: IdentifierRules { joiners: "@", quotes: "'", ..PLAIN }, related: &["Elixir"], module: File,
         symbols: Symbols::Query(include_str!("../queries/erlang.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_erlang::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -123,7 +148,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Go", Go)],
-        identifiers: PLAIN, related: &[],
+        identifiers: PLAIN, related: &[], module: Directory,
         symbols: Symbols::Query(include_str!("../queries/go.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_go::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -137,7 +162,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("HCL", Scopes)],
-        identifiers: HYPHENATED, related: &[],
+        identifiers: HYPHENATED, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/hcl.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_hcl::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -148,7 +173,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Java", Java)],
-        identifiers: IdentifierRules { letters: "$", ..PLAIN }, related: JVM_FAMILY,
+        identifiers: IdentifierRules { letters: "$", ..PLAIN }, related: JVM_FAMILY, module: Directory,
         symbols: Symbols::Query(include_str!("../queries/java.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_java::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -159,7 +184,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("JavaScript", Script)],
-        identifiers: IdentifierRules { letters: "$", prefixes: "#", ..PLAIN }, related: JAVASCRIPT_FAMILY,
+        identifiers: IdentifierRules { letters: "$", prefixes: "#", ..PLAIN }, related: JAVASCRIPT_FAMILY, module: Stem,
         symbols: Symbols::Query(include_str!("../queries/javascript.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_javascript::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -169,8 +194,8 @@ pub(crate) static TABLE: &[Row] = &[
         }),
     },
     Row {
-        languages: &[("Kotlin", DeclaredTypes), ("Gradle Kotlin DSL", Scopes)],
-        identifiers: IdentifierRules { quotes: "`", ..PLAIN }, related: JVM_FAMILY,
+        languages: &[("Kotlin", DeclaredTypes(JVM_TYPES)), ("Gradle Kotlin DSL", Scopes)],
+        identifiers: IdentifierRules { quotes: "`", ..PLAIN }, related: JVM_FAMILY, module: Directory,
         symbols: Symbols::Query(include_str!("../queries/kotlin.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_kotlin_ng::LANGUAGE,
@@ -183,7 +208,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Lua", Scopes)],
-        identifiers: PLAIN, related: &[],
+        identifiers: PLAIN, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/lua.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_lua::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -194,13 +219,13 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Perl", ByName)],
-        identifiers: PLAIN, related: &[],
+        identifiers: PLAIN, related: &[], module: File,
         symbols: Symbols::Scanner(Scanner::Perl), has_file_namespaces: true,
         grammar: None,
     },
     Row {
-        languages: &[("PHP", DeclaredTypes)],
-        identifiers: PLAIN, related: &[],
+        languages: &[("PHP", DeclaredTypes(PHP_TYPES))],
+        identifiers: PLAIN, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/php.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_php::LANGUAGE_PHP, guard: Guard::None, rewrites: &[],
@@ -211,7 +236,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Protocol Buffer", Scopes)],
-        identifiers: PLAIN, related: &[],
+        identifiers: PLAIN, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/proto.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_proto::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -222,7 +247,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Python", Python), ("Cython", Scopes), ("Snakemake", Scopes)],
-        identifiers: PLAIN, related: &["Jupyter Notebook"],
+        identifiers: PLAIN, related: &["Jupyter Notebook"], module: Stem,
         symbols: Symbols::Query(include_str!("../queries/python.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_python::LANGUAGE, guard: Guard::Wrap(checked::<PYTHON>), rewrites: &[],
@@ -233,7 +258,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("R", Scopes)],
-        identifiers: IdentifierRules { letters: ".", quotes: "`", ..PLAIN }, related: &[],
+        identifiers: IdentifierRules { letters: ".", quotes: "`", ..PLAIN }, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/r.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_r::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -243,8 +268,8 @@ pub(crate) static TABLE: &[Row] = &[
         }),
     },
     Row {
-        languages: &[("Ruby", DeclaredTypes)],
-        identifiers: IdentifierRules { suffixes: "?!", ..PLAIN }, related: &[],
+        languages: &[("Ruby", DeclaredTypes(RUBY_TYPES))],
+        identifiers: IdentifierRules { suffixes: "?!", ..PLAIN }, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/ruby.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_ruby::LANGUAGE, guard: Guard::Wrap(checked::<RUBY>), rewrites: &[],
@@ -255,7 +280,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Rust", Rust)],
-        identifiers: IdentifierRules { escape: Some("r#"), ..PLAIN }, related: &[],
+        identifiers: IdentifierRules { escape: Some("r#"), ..PLAIN }, related: &[], module: Stem,
         symbols: Symbols::Query(include_str!("../queries/rust.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_rust::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -268,8 +293,8 @@ pub(crate) static TABLE: &[Row] = &[
         }),
     },
     Row {
-        languages: &[("Scala", DeclaredTypes)],
-        identifiers: IdentifierRules { quotes: "`", ..PLAIN }, related: JVM_FAMILY,
+        languages: &[("Scala", DeclaredTypes(JVM_TYPES))],
+        identifiers: IdentifierRules { quotes: "`", ..PLAIN }, related: JVM_FAMILY, module: Directory,
         symbols: Symbols::Query(include_str!("../queries/scala.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_scala::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -283,7 +308,7 @@ pub(crate) static TABLE: &[Row] = &[
             ("Shell", Scopes), ("Alpine Abuild", Scopes),
             ("Gentoo Ebuild", Scopes), ("Gentoo Eclass", Scopes),
         ],
-        identifiers: HYPHENATED, related: &[],
+        identifiers: HYPHENATED, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/bash.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_bash::LANGUAGE, guard: Guard::Mask(non_ascii_in_brace_ranges), rewrites: &[],
@@ -294,13 +319,13 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("SQL", ByName), ("PLSQL", ByName), ("PLpgSQL", ByName), ("SQLPL", ByName), ("TSQL", ByName)],
-        identifiers: IdentifierRules { joiners: "$#", quotes: "`\"", ..PLAIN }, related: &[],
+        identifiers: IdentifierRules { joiners: "$#", quotes: "`\"", ..PLAIN }, related: &[], module: File,
         symbols: Symbols::Scanner(Scanner::Sql), has_file_namespaces: false,
         grammar: None,
     },
     Row {
         languages: &[("Starlark", Scopes)],
-        identifiers: PLAIN, related: &[],
+        identifiers: PLAIN, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/starlark.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_python::LANGUAGE, guard: Guard::Wrap(checked::<PYTHON>), rewrites: &[],
@@ -310,8 +335,8 @@ pub(crate) static TABLE: &[Row] = &[
         }),
     },
     Row {
-        languages: &[("Swift", DeclaredTypes)],
-        identifiers: IdentifierRules { quotes: "`", ..PLAIN }, related: &["Objective-C"],
+        languages: &[("Swift", DeclaredTypes(SWIFT_TYPES))],
+        identifiers: IdentifierRules { quotes: "`", ..PLAIN }, related: &["Objective-C"], module: Repository,
         symbols: Symbols::Query(include_str!("../queries/swift.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_swift::LANGUAGE, guard: Guard::None, rewrites: &[],
@@ -322,7 +347,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("TSX", Script)],
-        identifiers: IdentifierRules { letters: "$", prefixes: "#", ..PLAIN }, related: JAVASCRIPT_FAMILY,
+        identifiers: IdentifierRules { letters: "$", prefixes: "#", ..PLAIN }, related: JAVASCRIPT_FAMILY, module: Stem,
         symbols: Symbols::Query(include_str!("../queries/typescript.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_typescript::LANGUAGE_TSX, guard: Guard::None, rewrites: &[],
@@ -333,7 +358,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("TypeScript", Script), ("Svelte", Script), ("Vue", Script)],
-        identifiers: IdentifierRules { letters: "$", prefixes: "#", ..PLAIN }, related: JAVASCRIPT_FAMILY,
+        identifiers: IdentifierRules { letters: "$", prefixes: "#", ..PLAIN }, related: JAVASCRIPT_FAMILY, module: Stem,
         symbols: Symbols::Query(include_str!("../queries/typescript.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_typescript::LANGUAGE_TYPESCRIPT, guard: Guard::None, rewrites: &[],
@@ -344,7 +369,7 @@ pub(crate) static TABLE: &[Row] = &[
     },
     Row {
         languages: &[("Zig", Scopes)],
-        identifiers: PLAIN, related: &[],
+        identifiers: PLAIN, related: &[], module: File,
         symbols: Symbols::Query(include_str!("../queries/zig.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_zig::LANGUAGE, guard: Guard::None, rewrites: &[],

@@ -51,8 +51,10 @@ pub use extract::outline;
 pub use highlight::{Token, TokenKind, highlight};
 pub use identifiers::IdentifierRules;
 pub use kind::Kind;
-pub use language::{Language, RelatedLanguages, find_language, has_file_namespaces, languages};
-pub use language_row::NameResolution;
+pub use language::{
+    Language, RelatedLanguages, find_language, has_file_namespaces, languages, module_unit,
+};
+pub use language_row::{Constructor, Declarations, ModuleUnit, NameResolution};
 pub use language_table::RULES_VERSION;
 pub use outline_rows::{OutlineRow, outline_rows};
 pub use structural::{Edit, PatternReading, StructuralPattern};

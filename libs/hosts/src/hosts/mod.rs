@@ -8,9 +8,11 @@
 //! 2. If it has a new CODEOWNERS location, add that to `libs/query/src/owners/locations.rs`, because
 //!    searches cannot depend on this crate. The row does not compile until you do.
 //! 3. If it signs webhooks in a new way, add a variant to [`Signature`](crate::Signature).
-//! 4. Add its kind to `helm/automatosx/values.schema.json` and to the comment on `kind` in
-//!    `proto/ax/connections/v1/connections.proto`, run `make reference`, and extend the mock in
-//!    `tests/e2e/tests/all/connections/double`. Tests fail until you do.
+//! 4. Add its kind to `helm/automatosx/values.schema.json`, run `make reference`, and extend the
+//!    mock in `tests/e2e/tests/all/connections/double`. Tests fail until you do.
+//!
+//! If its file URLs have a new form, `libs/query/src/suggestions/location.rs` can recognise them
+//! when they are pasted into a search.
 
 #![deny(dead_code, reason = "every code host must be listed in `HOSTS`")]
 
@@ -47,6 +49,23 @@ pub const KINDS: [&str; HOSTS.len() + 1] = {
         index += 1;
     }
     kinds
+};
+
+// A route serves the first host that names it, so it would ignore a later host's signature and parser.
+const _: () = {
+    let mut pair = 0;
+    while pair < HOSTS.len().pow(2) {
+        let (first, later) = (pair / HOSTS.len(), pair % HOSTS.len());
+        let is_variant =
+            matches!(HOSTS[later].kind.as_bytes(), b"forgejo" | b"bitbucket-data-center");
+        if first < later
+            && !is_variant
+            && let (Some(a), Some(b)) = (&HOSTS[first].webhook, &HOSTS[later].webhook)
+        {
+            assert!(!a.route.eq_ignore_ascii_case(b.route), "two hosts have one webhook route");
+        }
+        pair += 1;
+    }
 };
 
 /// Sites that get links, although no connection can list their repositories.

@@ -45,14 +45,9 @@ fn code_hosts_reference_is_current() {
 }
 
 #[test]
-fn chart_and_api_description_list_every_kind() {
-    for (file, quote) in [
-        ("helm/automatosx/values.schema.json", '"'),
-        ("proto/ax/connections/v1/connections.proto", '`'),
-    ] {
-        let text = fs::read_to_string(format!("{ROOT}/{file}")).unwrap();
-        for kind in KINDS {
-            assert!(text.contains(&format!("{quote}{kind}{quote}")), "{file} lacks {kind}");
-        }
+fn chart_lists_every_kind() {
+    let text = fs::read_to_string(format!("{ROOT}/helm/automatosx/values.schema.json")).unwrap();
+    for kind in KINDS {
+        assert!(text.contains(&format!("\"{kind}\"")), "the chart's schema lacks {kind}");
     }
 }

@@ -78,7 +78,7 @@ fn rules(language: &Language, text: &str) -> (Dialect, Lower) {
         NameResolution::Python => (Dialect::Python, python::lower),
         NameResolution::Rust => (Dialect::Rust, rust::lower),
         NameResolution::Script => (Dialect::Script, script::lower),
-        NameResolution::ByName | NameResolution::Scopes | NameResolution::DeclaredTypes => {
+        NameResolution::ByName | NameResolution::Scopes | NameResolution::DeclaredTypes(_) => {
             (Dialect::Other, other::lower)
         }
     }

@@ -5,8 +5,6 @@
 
 use std::rc::Rc;
 
-use ax_syntax::NameResolution;
-
 use crate::{
     model::{Expr, ExprId, Kind, Reference},
     session::{MAX_CANDIDATE_FILES, Session, named},
@@ -101,7 +99,7 @@ impl Session<'_> {
         let is_type = name.len() > 1 && name != "Self" && name.starts_with(char::is_uppercase);
         let aliases = [format!("as {name}"), format!("=> {name}"), format!("using {name} =")];
         is_type
-            && file.language.name_resolution == NameResolution::DeclaredTypes
+            && file.language.declarations().is_some()
             && !may_be_inherited_property(file, qualifier)
             && !aliases.iter().any(|alias| header(file).contains(alias))
             && self.candidates(name, None, &file.id, file).is_empty()
@@ -176,11 +174,7 @@ fn statements<'f>(file: &'f File, keyword: &'static str) -> impl Iterator<Item =
 
 /// Returns the package from which the file imports exactly this name.
 fn imported_package<'f>(file: &'f File, name: &str) -> Option<&'f str> {
-    let (keyword, separator) = match file.language.name {
-        "Kotlin" | "Scala" => ("import ", '.'),
-        "PHP" => ("use ", '\\'),
-        _ => return None,
-    };
+    let (keyword, separator) = file.language.declarations()?.import?;
     let package = statements(file, keyword)
         .find_map(|path| path.strip_suffix(name)?.strip_suffix(separator))?;
     let is_absolute =

@@ -43,7 +43,7 @@ fn table_row(language: &Language) -> String {
     let resolution = match language.name_resolution {
         ByName => "name matches",
         Scopes => "scopes",
-        DeclaredTypes => "declared types",
+        DeclaredTypes(_) => "declared types",
         C | Cpp | Go | Java | Python | Rust | Script => "types and imports",
     };
     format!("| {} | {symbols} | {structural} | {resolution} |\n", language.name)

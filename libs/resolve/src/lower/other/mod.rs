@@ -132,14 +132,14 @@ impl Reader<'_> {
         if let Some(declared) = self.leading_type(b, name) {
             b.def(id).value = b.add(Expr::Instance(declared));
         } else {
-            let end = types::trailing_type_end(b.model.language.name, b.source, name);
+            let end = types::trailing_type_end(b.model.language, b.source, name);
             self.untyped = end.map(|end| (id, end));
         }
     }
 
     fn leading_type(&self, b: &Builder<'_>, name: Span) -> Option<ExprId> {
         let (span, expr) = self.previous?;
-        types::is_leading_type(b.model.language.name, b.source, span, name).then_some(expr)
+        types::is_leading_type(b.model.language, b.source, span, name).then_some(expr)
     }
 
     /// Returns the expression before the `.`, `::` or `->` that precedes a name.
