@@ -8,7 +8,7 @@
 
 use ax_model::{Code, CodedError};
 use ax_query::{Interpretation, Limits, Location, Query, Suggestion};
-use ax_telemetry::blocking_briefly;
+use ax_telemetry::blocking;
 use quick_cache::sync::Cache;
 use std::{
     sync::{Arc, LazyLock},
@@ -77,7 +77,7 @@ async fn parse_on_blocking_thread(text: String) -> Result<Arc<ParsedText>, Coded
     let permits = if text.len() <= MAX_SHORT_BYTES { &PARSER.short } else { &PARSER.long };
     // Move the permit into the task, which may outlive a cancelled caller.
     let permit: Option<OwnedSemaphorePermit> = permits.clone().acquire_owned().await.ok();
-    blocking_briefly(move || {
+    blocking(move || {
         let _permit = permit;
         parse_now(&text)
     })

@@ -1,16 +1,11 @@
 //! Runs blocking or CPU-heavy work on separate threads, so that it does not stall async tasks.
 
-use crate::warm_threads::WarmThreads;
 use ax_model::{Code, CodedError};
-use std::{
-    any::Any,
-    panic::{AssertUnwindSafe, catch_unwind},
-    time::Duration,
-};
+use std::any::Any;
 use thread_priority::{ThreadPriority, ThreadPriorityValue};
 use tokio::{
-    runtime::{Handle, RuntimeFlavor},
-    sync::{Semaphore, oneshot},
+    runtime::Handle,
+    sync::oneshot,
     task::{JoinError, JoinHandle, spawn_blocking},
 };
 use tracing::Span;
@@ -23,9 +18,6 @@ pub enum Priority {
     /// Nice 15 on Linux, which gets a thirtieth of the time of an ordinary thread.
     Low = 8,
 }
-/// Maximum number of warm threads. Further work goes to the runtime's blocking pool, where it may
-/// have to wait.
-const MAX_WARM_THREADS: usize = 64;
 
 /// The error for a task that produced no result, because it panicked or the runtime shut down.
 #[derive(Debug, thiserror::Error)]
@@ -75,44 +67,6 @@ fn spawn_erased(work: Box<dyn FnOnce() -> AnyResult + Send>) -> JoinHandle<AnyRe
     spawn_blocking(move || span.in_scope(work))
 }
 
-/// Like [`blocking`], but for latency-sensitive work that usually takes milliseconds and does not
-/// need the runtime.
-pub fn blocking_briefly<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> impl Future<Output = Result<T, Panicked>> + Send {
-    static THREADS: WarmThreads = WarmThreads::new(Duration::from_secs(10));
-    static PERMITS: Semaphore = Semaphore::const_new(MAX_WARM_THREADS);
-    // A single-threaded runtime may use a simulated clock, which waits only for the runtime's own
-    // threads.
-    let is_real = Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread;
-    // Outside a task, this may be a background thread. A new thread would inherit its low priority
-    // permanently.
-    let is_real = is_real && tokio::task::try_id().is_some();
-    let (span, (done, outcome)) = (Span::current(), oneshot::channel());
-    let other = match PERMITS.try_acquire().ok().filter(|_| is_real) {
-        None => Ok(Some(blocking(work))),
-        Some(permit) => {
-            let job = move |is_done: &dyn Fn()| {
-                let result = catch_unwind(AssertUnwindSafe(move || span.in_scope(work)));
-                is_done();
-                drop(permit);
-                let _ = done.send(result.ok()); // fails if the caller was cancelled
-            };
-            THREADS.start(Box::new(job)).map(|()| None)
-        }
-    };
-    async move {
-        match other.map_err(Panicked::new)? {
-            Some(other) => other.await,
-            None => outcome
-                .await
-                .ok()
-                .flatten()
-                .ok_or_else(|| Panicked::new("a blocking task panicked")),
-        }
-    }
-}
-
 /// Like [`blocking`], but for fallible work. A panic is converted to the same error type.
 pub fn try_blocking<T: Send + 'static, E: From<Panicked> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
@@ -158,23 +112,6 @@ fn spawn_thread(
 mod tests {
     use super::*;
 
-    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-    async fn brief_work_beyond_the_warm_threads_is_done_too() {
-        let all = std::sync::Arc::new(std::sync::Barrier::new(MAX_WARM_THREADS + 2));
-        let is_warm = || std::thread::current().name() == Some("ax-search");
-        assert!(!blocking_briefly(is_warm).await.unwrap(), "outside of a task");
-        let start = |_| {
-            let all = all.clone();
-            async move { blocking_briefly(move || (all.wait(), is_warm()).1).await.unwrap() }
-        };
-        let mut num_warm = 0;
-        let in_tasks = (0..MAX_WARM_THREADS + 2).map(start).map(tokio::spawn);
-        for work in in_tasks.collect::<Vec<_>>() {
-            num_warm += usize::from(work.await.unwrap());
-        }
-        assert!((1..=MAX_WARM_THREADS).contains(&num_warm), "{num_warm}");
-    }
-
     /// A task that is cancelled during shutdown is not logged as a panic.
     #[tokio::test]
     async fn a_cancelled_task_is_no_panic() {
@@ -193,11 +130,6 @@ mod tests {
             (fault.code, fault.message.as_str()),
             (Code::Internal, Code::Internal.meaning())
         );
-        let in_task = tokio::spawn(async {
-            let panicked = blocking_briefly(|| panic!("briefly")).await.map(|()| 0).unwrap_err();
-            (panicked.is_cancelled, blocking_briefly(|| 3).await.unwrap())
-        });
-        assert_eq!(in_task.await.unwrap(), (false, 3));
         assert_eq!(try_blocking(|| Ok::<_, CodedError>(1)).await.unwrap(), 1);
         let work = || -> Result<(), CodedError> { panic!("again") };
         assert_eq!(try_blocking(work).await.unwrap_err().code, Code::Internal);

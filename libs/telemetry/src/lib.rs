@@ -17,9 +17,8 @@ mod panics;
 mod process;
 pub mod propagation;
 mod traces;
-mod warm_threads;
 
-pub use blocking::{Panicked, Priority, blocking, blocking_briefly, in_background, try_blocking};
+pub use blocking::{Panicked, Priority, blocking, in_background, try_blocking};
 pub use causes::Causes;
 pub use logs::LogFormat;
 pub use metric::{MetricsHandle, report_violation, retire};

@@ -8,7 +8,7 @@ use ax_api::search::SummaryBody;
 use ax_engine::{prefetch, prefetching, unpack_lines};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{FileMatch, PackedLines, SearchResponse};
-use ax_telemetry::blocking_briefly;
+use ax_telemetry::blocking;
 use futures::future::BoxFuture;
 use serde::Serialize;
 use std::{
@@ -45,7 +45,7 @@ pub fn encode_response(
         let own = if is_light { parts.next() } else { None };
         let start = |part: Part| {
             let files = files.clone();
-            blocking_briefly(move || part.write(&files))
+            blocking(move || part.write(&files))
         };
         let others: Vec<_> = parts.map(start).collect();
         let mut pieces = VecDeque::new();

@@ -31,7 +31,7 @@ use ax_shard_cache::{
     result_cache::{RankingInputs, ResultCache, ResultKey, ShardReply, is_cacheable},
     shards::{ShardView, Shards},
 };
-use ax_telemetry::blocking_briefly;
+use ax_telemetry::blocking;
 use masks::Masks;
 use parking_lot::Mutex;
 use prost::Message as _;
@@ -237,7 +237,7 @@ impl Leaf {
         let cancel = CancelOnDrop(Arc::default());
         let stop = Stop { deadline, cancel: Some(cancel.0.clone()), on_long };
         let (view, masks, readable) = (view.clone(), self.masks.clone(), readable.clone());
-        Ok(blocking_briefly(move || {
+        Ok(blocking(move || {
             masks.within(view.snapshot(), &readable, |snapshot| work(snapshot, &stop))
         })
         .await?)

@@ -4,7 +4,7 @@ use ax_engine::{EngineError, Snapshot, Stop};
 use ax_model::{Code, CodedError};
 use ax_proto::search::{NavigateResponse, ShardOwners};
 use ax_query::Query;
-use ax_telemetry::blocking_briefly;
+use ax_telemetry::blocking;
 use bytes::Bytes;
 use prost::Message;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ pub(super) async fn attach_rules(
     if query.owners().is_empty() {
         return Ok(query);
     }
-    blocking_briefly(move || decode_and_attach(&query, encoded)).await?
+    blocking(move || decode_and_attach(&query, encoded)).await?
 }
 
 fn decode_and_attach(query: &Query, encoded: Option<Bytes>) -> Result<Arc<Query>, CodedError> {

@@ -1,6 +1,5 @@
 //! Calls one of a shard's replicas, with hedging and retries.
 
-use super::unordered::first_done;
 use crate::{
     grpc_error::LeafError,
     peers::{Peer, Peers},
@@ -9,6 +8,7 @@ use ax_model::{Code, CodedError};
 use ax_proto::search::{FileResponse, ListResponse, NavigateResponse, ShardAnswer};
 use ax_shard_cache::result_cache::ShardReply;
 use futures::future::BoxFuture;
+use futures::future::select_all;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
@@ -157,6 +157,17 @@ impl<C> HedgedCall<'_, C> {
             self.peers.note_unreachable(peer);
         }
     }
+}
+
+/// Waits for the first of a few calls to complete, and removes it from `calls`. This is
+/// cancel-safe.
+async fn first_done<F: Future + Unpin>(calls: &mut Vec<F>) -> Option<F::Output> {
+    if calls.is_empty() {
+        return None;
+    }
+    let (done, place, _) = select_all(calls.iter_mut()).await;
+    drop(calls.remove(place));
+    Some(done)
 }
 
 #[cfg(test)]

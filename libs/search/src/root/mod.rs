@@ -17,7 +17,6 @@ pub(crate) mod request;
 mod search_plugins;
 pub mod sets;
 mod shortlists;
-pub(crate) mod unordered;
 mod visibility;
 
 pub use audit::shard_coverage;
@@ -283,7 +282,7 @@ impl Root {
         let calls = (0..num_shards)
             .map(ShardId)
             .map(move |shard| async move { (shard, self.ask_shard(resolved, shard, limit).await) });
-        unordered::as_they_end(calls).right_stream()
+        futures::stream::FuturesUnordered::from_iter(calls).right_stream()
     }
 
     /// Searches one shard for at most `limit` files.
