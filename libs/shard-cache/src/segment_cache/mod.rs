@@ -55,6 +55,8 @@ struct Cached {
 
 #[derive(Default)]
 struct State {
+    /// The segments that are being opened, whose files must not be evicted after they are verified.
+    opening: Vec<Weak<Key>>,
     cached: HashMap<Key, Cached>,
     /// The segments that are read on demand.
     partial: Vec<Weak<OpenSegment>>,
@@ -156,6 +158,12 @@ impl SegmentCache {
         is_urgent: bool,
     ) -> Result<Arc<OpenSegment>, CacheError> {
         let path = self.segment_path(&key);
+        let pin = Arc::new(key.clone());
+        {
+            let opening = &mut self.state.lock().opening;
+            opening.retain(|other| other.strong_count() > 0);
+            opening.push(Arc::downgrade(&pin));
+        }
         if self.is_intact(&path, entry).await? {
             return self.open_whole(key, entry, false).await;
         }
@@ -380,8 +388,9 @@ impl SegmentCache {
         if state.whole_bytes() <= max_bytes {
             return;
         }
+        let opening: HashSet<_> = state.opening.iter().filter_map(Weak::upgrade).collect();
         let uses = state.cached.iter().map(|(key, cached)| {
-            let pinned = cached.open.strong_count() > 0;
+            let pinned = cached.open.strong_count() > 0 || opening.contains(key);
             (
                 key.clone(),
                 CacheEntry { num_bytes: cached.num_bytes, last_used: cached.last_used, pinned },
