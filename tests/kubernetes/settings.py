@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 # What the chart sets itself, because its other objects rest on it.
-OWN = re.compile(r"\.(listen|(grpc|metrics|history)_listen|backend)$|^access\.required$|^cluster\.(admin_token|data|node)$|\.advertise$")
+OWN = re.compile(r"\.(listen|(grpc|metrics|history)_listen|backend)$|^access\.required$|^cluster\.(admin_token|data|node|zone)$|\.advertise$")
 
 
 def main(manual: str, schema: str) -> int:

@@ -148,6 +148,9 @@ spec:
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         - name: AX_CLUSTER__NODE
           value: $(POD_NAME)
+        {{- /* Kubernetes 1.35 and later copy this label from the node. Without the label, the zone is empty. */}}
+        - name: AX_CLUSTER__ZONE
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
         {{- if $votes }}
         - name: AX_COORDINATION__ADVERTISE
           value: {{ include "automatosx.member" (list $root "$(POD_NAME)") }}

@@ -6,6 +6,7 @@
 
 pub mod address;
 mod check;
+mod cluster;
 mod connections;
 mod coordination;
 mod plugins;
@@ -14,6 +15,7 @@ mod secret_files;
 pub mod secrets;
 mod value_checks;
 
+pub use cluster::ClusterConfig;
 pub use coordination::CoordinationConfig;
 pub use raw::{load, load_with_defaults, variables};
 
@@ -77,30 +79,6 @@ impl Config {
         let Self { access, oidc, proxy, grants, code_hosts, .. } = self.clone();
         AccessSettings { access, oidc, proxy, grants, code_hosts }
     }
-}
-
-/// The `[cluster]` section.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct ClusterConfig {
-    /// Number of partitions, and of shards in the first generation. Fixed at cluster creation.
-    pub shards: u32,
-    /// Name of this process in the cluster. Defaults to the name of its role.
-    pub node: String,
-    /// Local data directory.
-    pub data: PathBuf,
-    /// Membership lease TTL, in milliseconds. A crashed process is dropped after this time.
-    pub lease_ttl_ms: u64,
-    /// Token required for requests that make changes. If empty, anyone can make changes.
-    pub admin_token: String,
-    /// File that contains the admin token.
-    pub admin_token_file: String,
-    /// PEM file of the CAs that sign node certificates. Enables mutual TLS between nodes.
-    pub ca_file: String,
-    /// PEM file with this node's certificate.
-    pub certificate_file: String,
-    /// PEM file with the private key for `certificate_file`.
-    pub key_file: String,
 }
 
 /// The `[changes]` section.
@@ -340,22 +318,6 @@ pub struct QueryLogSection {
     pub keep: u32,
     /// Whether `/debug/queries` is enabled.
     pub live: bool,
-}
-
-impl Default for ClusterConfig {
-    fn default() -> Self {
-        Self {
-            shards: 4,
-            node: String::new(),
-            data: PathBuf::from("ax-data"),
-            lease_ttl_ms: 3000,
-            admin_token: String::new(),
-            admin_token_file: String::new(),
-            ca_file: String::new(),
-            certificate_file: String::new(),
-            key_file: String::new(),
-        }
-    }
 }
 
 impl Default for ChangesConfig {

@@ -43,6 +43,10 @@ pub struct QueryConfig {
     pub is_member: bool,
     /// Relative capacity of this node, used for shard placement.
     pub weight: u32,
+    /// ID of the data directory, used for shard placement. If empty, `node_id` is used.
+    pub disk: String,
+    /// Availability zone, or empty if it is unknown.
+    pub zone: String,
     /// Shard placement rules: the number of replicas and the allowed load imbalance.
     pub placement: PlacementRules,
     /// TTL of the membership lease.
@@ -127,6 +131,8 @@ impl QueryConfig {
             local_only: false,
             is_member: true,
             weight: 1,
+            disk: String::new(),
+            zone: String::new(),
             placement: PlacementRules::default(),
             member_ttl: Duration::from_secs(5),
             manifest_dir: Some(cache_dir.join("manifests")),

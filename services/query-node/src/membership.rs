@@ -41,6 +41,8 @@ pub(crate) fn membership_record(
         level: ax_cluster::LEVEL,
         generations: Vec::new(),
         failure: String::new(),
+        disk: config.disk.clone(),
+        zone: config.zone.clone(),
     }
 }
 

@@ -64,5 +64,7 @@ fn member_to_peer(member: &Member) -> Peer {
         grpc: member.grpc.clone(),
         weight: member.weight,
         draining: member.draining,
+        disk: member.disk.clone(),
+        zone: member.zone.clone(),
     }
 }

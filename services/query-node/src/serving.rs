@@ -71,13 +71,16 @@ impl Shared {
             self.cache.clone(),
             config.manifest_dir.clone(),
         ));
-        let peers = Arc::new(Peers::new(
-            &config.node_id,
-            config.weight,
-            sharding.shards,
-            config.placement,
-            config.penalty,
-        ));
+        let peers = Arc::new(
+            Peers::new(
+                &config.node_id,
+                config.weight,
+                sharding.shards,
+                config.placement,
+                config.penalty,
+            )
+            .located(&config.disk, &config.zone),
+        );
         let results = ResultCache::new(config.results);
         let admission =
             self.admission.with_queue_times((sharding.shards / sharding.partitions) as usize);

@@ -26,7 +26,7 @@ use tokio::sync::watch;
 pub type RemoteLeaves = Arc<dyn Fn(ax_model::Generation) -> Arc<dyn Leaves> + Send + Sync>;
 
 /// A query node that the root can call.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Peer {
     /// Unique id.
     pub id: String,
@@ -36,6 +36,17 @@ pub struct Peer {
     pub weight: u32,
     /// Whether the node is shutting down. If so, it is used only when no other node is available.
     pub draining: bool,
+    /// ID of the node's data directory, which survives a restart. Empty in older releases.
+    pub disk: String,
+    /// Availability zone, or empty if it is unknown.
+    pub zone: String,
+}
+
+impl Peer {
+    fn candidate(&self) -> Candidate {
+        let id = if self.disk.is_empty() { &self.id } else { &self.disk };
+        Candidate { id: id.clone(), weight: self.weight, zone: self.zone.clone() }
+    }
 }
 
 /// The last known members and the resulting shard placement.
@@ -77,7 +88,7 @@ impl Peers {
         rules: PlacementRules,
         penalty: Duration,
     ) -> Self {
-        let me = Peer { id: node_id.to_owned(), grpc: String::new(), weight, draining: false };
+        let me = Peer { id: node_id.to_owned(), grpc: String::new(), weight, ..Peer::default() };
         let known = Known {
             members: Vec::new(),
             placement: Placement::default(),
@@ -92,6 +103,12 @@ impl Peers {
             health: Mutex::default(),
             changes: watch::Sender::new(()),
         }
+    }
+
+    /// Sets the local node's disk and zone.
+    pub fn located(mut self, disk: &str, zone: &str) -> Self {
+        (self.me.disk, self.me.zone) = (disk.to_owned(), zone.to_owned());
+        self
     }
 
     /// Returns the local node.
@@ -112,7 +129,11 @@ impl Peers {
     /// Like `set_members`, but with additional `warming` members. These preload their future
     /// shards, and receive requests only if there are no warm members.
     pub fn set_members_with_warming(&self, warm: Vec<Peer>, warming: Vec<Peer>) {
-        let soon = self.placed([warm.clone(), warming].concat());
+        // After a crash, a node's predecessor remains a member until its lease expires.
+        let is_replaced =
+            |old: &Peer| !old.disk.is_empty() && warming.iter().any(|new| new.disk == old.disk);
+        let soon = self
+            .placed(warm.iter().filter(|old| !is_replaced(old)).chain(&warming).cloned().collect());
         let mut known = self.placed(if warm.is_empty() { soon.members } else { warm });
         known.here.extend(soon.here);
         known.here.sort_unstable();
@@ -131,10 +152,7 @@ impl Peers {
             members.retain(|member| !member.draining);
         }
         members.sort_by(|a, b| a.id.cmp(&b.id));
-        let candidates: Vec<_> = members
-            .iter()
-            .map(|member| Candidate { id: member.id.clone(), weight: member.weight })
-            .collect();
+        let candidates: Vec<_> = members.iter().map(Peer::candidate).collect();
         let placement = place(self.shards, &candidates, self.rules);
         let here = match members.iter().position(|member| self.is_me(member)) {
             Some(member) => placement.member_shards(member),
@@ -145,7 +163,7 @@ impl Peers {
     }
 
     /// Returns the nodes to try for `shard`, in order: healthy replicas, replicas that failed
-    /// recently, and finally the local node, which can open any shard.
+    /// recently, and finally the local node, which can open any shard. The local zone is preferred.
     pub fn candidates(&self, shard: ShardId) -> Vec<Peer> {
         let known = self.known.load();
         let now = Instant::now();
@@ -156,7 +174,8 @@ impl Peers {
             .iter()
             .map(|member| self.as_seen_from_here(&known.members[*member]))
             .collect();
-        peers.sort_by_key(|peer| health.is_suspect(&peer.id, now)); // stable: preserves placement order
+        // The sort is stable, so it preserves the placement order.
+        peers.sort_by_key(|peer| (health.is_suspect(&peer.id, now), peer.zone != self.me.zone));
         if !peers.contains(&self.me) {
             peers.push(self.me.clone());
         }
@@ -212,7 +231,7 @@ mod tests {
     use super::*;
 
     fn peer(id: &str) -> Peer {
-        Peer { id: id.into(), grpc: format!("http://{id}:1"), weight: 1, draining: false }
+        Peer { id: id.into(), grpc: format!("http://{id}:1"), weight: 1, ..Peer::default() }
     }
 
     fn peers_of(me: &str) -> Peers {
@@ -256,6 +275,32 @@ mod tests {
     }
 
     #[test]
+    fn restarted_node_gets_the_same_shards_while_its_predecessor_is_still_a_member() {
+        let members =
+            ["a", "b", "c", "d", "e"].map(|id| Peer { disk: format!("disk-{id}"), ..peer(id) });
+        let [before, after] = ["a", "z"].map(|id| {
+            Peers::new(id, 1, 64, PlacementRules::default(), Duration::ZERO).located("disk-a", "")
+        });
+        before.set_members(members.to_vec());
+        for others in [&members[..], &members[1..]] {
+            after.set_members_with_warming(others.to_vec(), vec![after.me().clone()]);
+            assert_eq!(after.placed_here(), before.placed_here());
+        }
+    }
+
+    #[test]
+    fn healthy_replica_in_the_local_zone_is_tried_first() {
+        let peers = peers_of("c").located("", "b");
+        peers.set_members(["a", "b"].map(|id| Peer { zone: id.into(), ..peer(id) }).to_vec());
+        let firsts = || {
+            (0..8).map(|shard| peers.candidates(ShardId(shard)).remove(0).id).collect::<String>()
+        };
+        assert_eq!(firsts(), "bbbbbbbb");
+        peers.note_unreachable(&peer("b"));
+        assert_eq!(firsts(), "aaaaaaaa");
+    }
+
+    #[test]
     fn local_node_has_no_grpc_address() {
         let peers = peers_of("a");
         peers.set_members(vec![peer("a"), peer("b")]);
@@ -277,7 +322,7 @@ mod tests {
 
     #[test]
     fn a_new_node_loads_its_shards_before_it_is_asked() {
-        let peer = |id: &str| Peer { id: id.into(), grpc: id.into(), weight: 1, draining: false };
+        let peer = |id: &str| Peer { id: id.into(), grpc: id.into(), weight: 1, ..Peer::default() };
         let seen_from = |id| {
             let peers = Peers::new(id, 1, 12, PlacementRules::default(), Duration::ZERO);
             peers.set_members_with_warming(vec![peer("a"), peer("z")], vec![peer("new")]);

@@ -8,7 +8,7 @@
 //! The goals, in order of priority:
 //!
 //! 1. Placement is deterministic.
-//! 2. The replicas of a shard are on distinct members.
+//! 2. The replicas of a shard are on distinct members, and in as many zones as possible.
 //! 3. No member holds more than `load_factor` times its fair share, either of first replicas or of
 //!    all replicas.
 //! 4. Few other shards move when a member joins or leaves.
@@ -22,10 +22,12 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// A member that shards can be placed on.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Candidate {
-    /// Unique id.
+    /// An ID that survives a restart.
     pub id: String,
     /// Relative capacity. Zero is treated as one.
     pub weight: u32,
+    /// Availability zone. A member without one shares its zone with no other.
+    pub zone: String,
 }
 
 /// Settings for shard placement.
@@ -109,11 +111,20 @@ impl<'a> PlacementBuilder<'a> {
         }
     }
 
-    /// Picks the best-ranked member with spare capacity for `shard`. If all such members already
-    /// hold the shard, which can happen for the last shards, picks the least loaded of the others.
+    /// Picks the best-ranked member with spare capacity, in the zones with the fewest replicas of
+    /// `shard`. If none of them has spare capacity, picks the least loaded.
     fn choose(&self, shard: usize, capacity: &[usize]) -> Option<usize> {
-        let free = |member: &&usize| !self.replicas[shard].contains(member);
-        let ranked = &self.ranked[shard];
+        let (ranked, chosen) = (&self.ranked[shard], &self.replicas[shard]);
+        let num_in_zone = |member: &usize| {
+            let zone = &self.members[*member].zone;
+            chosen
+                .iter()
+                .filter(|other| !zone.is_empty() && self.members[**other].zone == *zone)
+                .count()
+        };
+        let fewest =
+            ranked.iter().filter(|member| !chosen.contains(member)).map(num_in_zone).min()?;
+        let free = |member: &&usize| !chosen.contains(member) && num_in_zone(member) == fewest;
         ranked
             .iter()
             .filter(free)

@@ -3,7 +3,9 @@ use proptest::prelude::*;
 use std::collections::BTreeSet;
 
 fn members(count: usize) -> Vec<Candidate> {
-    (0..count).map(|i| Candidate { id: format!("node-{i}"), weight: 1 }).collect()
+    (0..count)
+        .map(|i| Candidate { id: format!("node-{i}"), weight: 1, zone: String::new() })
+        .collect()
 }
 
 fn loads(placement: &Placement, members: usize) -> Vec<usize> {
@@ -98,6 +100,20 @@ proptest! {
         // The last shards may find only members that hold them already: a slack of one per rank.
         for load in loads(&placement, count) {
             prop_assert!(load <= most + per_shard, "{} > {}", load, most);
+        }
+    }
+
+    #[test]
+    fn replicas_are_in_as_many_zones_as_possible(
+        zones in prop::collection::vec(0u8..3, 1..9), replicas in 1usize..4,
+    ) {
+        let mut members = members(zones.len());
+        members.iter_mut().zip(&zones).for_each(|(member, zone)| member.zone = zone.to_string());
+        let placement = place(32, &members, PlacementRules { replicas, load_factor: 1.05 });
+        for chosen in (0..32).map(|shard| placement.shard_replicas(ShardId(shard))) {
+            let used: BTreeSet<_> = chosen.iter().map(|member| zones[*member]).collect();
+            prop_assert_eq!(chosen.len(), replicas.min(zones.len()));
+            prop_assert_eq!(used.len(), replicas.min(BTreeSet::from_iter(&zones).len()));
         }
     }
 

@@ -194,7 +194,7 @@ mod tests {
     const HEDGE: Duration = Duration::from_millis(50);
 
     fn peer(id: &str) -> Peer {
-        Peer { id: id.into(), grpc: id.into(), weight: 1, draining: false }
+        Peer { id: id.into(), grpc: id.into(), weight: 1, ..Peer::default() }
     }
 
     /// A node called `me` is the fallback.

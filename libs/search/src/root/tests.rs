@@ -165,7 +165,7 @@ fn root_with_shards(
     peers.set_members(
         members
             .iter()
-            .map(|id| Peer { id: (*id).into(), grpc: (*id).into(), weight: 1, draining: false })
+            .map(|id| Peer { id: (*id).into(), grpc: (*id).into(), weight: 1, ..Peer::default() })
             .collect(),
     );
     let leaves =

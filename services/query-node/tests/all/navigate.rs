@@ -245,7 +245,7 @@ async fn remote_navigation_over_grpc_matches_local_navigation() {
     let leaf = corpus.start(config).await;
     let root = corpus.start(corpus.config("root")).await;
     let grpc = format!("http://{}", leaf.grpc_addr().unwrap());
-    root.peers().set_members(vec![Peer { id: "leaf".into(), grpc, weight: 1, draining: false }]);
+    root.peers().set_members(vec![Peer { id: "leaf".into(), grpc, weight: 1, ..Peer::default() }]);
     let answer = get(&root, &format!("/api/v1/definitions?{CALL}")).await.json();
     assert_eq!(told(&answer["definitions"]).len(), 2);
     let nodes: Vec<_> =

@@ -39,7 +39,7 @@ impl Killable {
     }
 
     fn peer(&self) -> Peer {
-        Peer { id: self.id.clone(), grpc: self.grpc.clone(), weight: 1, draining: false }
+        Peer { id: self.id.clone(), grpc: self.grpc.clone(), weight: 1, ..Peer::default() }
     }
 }
 
@@ -141,7 +141,7 @@ async fn unresponsive_node_is_hedged_and_then_tried_last() {
     // The penalty must not expire before the test has checked the order of the candidates.
     config.penalty = Duration::from_secs(3600);
     let root = corpus.start(config).await;
-    let mute = Peer { id: "mute".into(), grpc: address, weight: 1, draining: false };
+    let mute = Peer { id: "mute".into(), grpc: address, weight: 1, ..Peer::default() };
     root.peers().set_members(vec![mute.clone(), b.peer()]);
     for _ in 0..12 {
         let summary =

@@ -63,7 +63,7 @@ async fn rules_reach_remote_leaves() {
     let leaf = corpus.start(over_grpc("leaf")).await;
     let grpc = format!("http://{}", leaf.grpc_addr().unwrap());
     let root = corpus.start(over_grpc("root")).await;
-    root.peers().set_members(vec![Peer { id: "leaf".into(), grpc, weight: 1, draining: false }]);
+    root.peers().set_members(vec![Peer { id: "leaf".into(), grpc, weight: 1, ..Peer::default() }]);
     check_searches(&root).await;
     let answer = get(&root, "/api/v1/search?q=owner:@core").await.json();
     assert_eq!(answer["summary"]["shards"][0]["node"], "leaf", "{answer}");

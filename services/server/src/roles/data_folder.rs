@@ -1,10 +1,11 @@
-//! Checks the data directory at startup.
+//! Checks and identifies the data directory at startup.
 
 use ax_model::{Code, CodedError};
 use std::{
     io::{Error, ErrorKind},
     path::Path,
 };
+use uuid::Uuid;
 
 /// Creates the directory if necessary, and fails with AX-F006 if it is not writable. Without this
 /// check, the backends would misreport the problem as a broken store. A full disk is accepted,
@@ -17,6 +18,21 @@ pub fn ensure_writable(data: &Path) -> Result<(), CodedError> {
         Err(error) if error.kind() == ErrorKind::StorageFull => Ok(()),
         Err(error) => Err(unusable(data, &error)),
     }
+}
+
+/// Returns the ID of a role's data, which is created at the first start. Placement uses it, so that
+/// a process that restarts with its disk is given the shards or mirrors that it already has.
+pub fn disk_id(data: &Path, role: &str) -> String {
+    let path = data.join(format!("{role}.id"));
+    let saved =
+        std::fs::read_to_string(&path).ok().and_then(|text| Uuid::parse_str(text.trim()).ok());
+    let id = saved.unwrap_or_else(Uuid::new_v4).simple().to_string();
+    if saved.is_none()
+        && let Err(error) = std::fs::write(&path, &id)
+    {
+        tracing::warn!(path = %path.display(), %error, "cannot save the disk's ID; a restart will change the placement");
+    }
+    id
 }
 
 fn unusable(data: &Path, error: &Error) -> CodedError {

@@ -99,5 +99,7 @@ pub fn member(config: &Config, role: Role, name: &str, http: String) -> Member {
         level: ax_cluster::LEVEL,
         generations: Vec::new(),
         failure: String::new(),
+        disk: String::new(),
+        zone: config.cluster.zone.clone(),
     }
 }

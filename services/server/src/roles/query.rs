@@ -202,7 +202,9 @@ pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
     });
     super::parser_crashes::share(&cluster);
     let plugins = Some(plugins::start(&config, &store, &cluster, &[World::Ranker, World::Command]));
-    let settings = QueryConfig { plugins, ..settings(&config, &shape)? };
+    let (disk, zone) =
+        (super::data_folder::disk_id(&config.cluster.data, "query"), config.cluster.zone.clone());
+    let settings = QueryConfig { plugins, disk, zone, ..settings(&config, &shape)? };
     let drain = on_drain(&cluster, &settings.node_id, &shutdown);
     let node = self::start(
         &config,
