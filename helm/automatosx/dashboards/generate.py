@@ -176,6 +176,7 @@ DASHBOARDS: dict[str, dict[str, list[Panel]]] = {
                 "written": rate("ax_store_sent_bytes_total"),
                 "read": rate("ax_store_received_bytes_total"),
             }),
+            Panel("Store requests", PER_SECOND, {"{{kind}}": rate("ax_store_requests_total", "kind")}),
             Panel("Manifests", PER_SECOND, {"{{outcome}}": rate("ax_store_publish_total", "outcome")}),
             Panel("Corrupt objects refetched", PER_SECOND, {"{{kind}}": rate("ax_store_refetch_total", "kind")}),
         ],

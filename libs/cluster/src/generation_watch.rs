@@ -8,6 +8,8 @@ use tokio::{sync::watch, time::sleep};
 
 /// Object store polling interval. Bounds how long a node without coordination can miss a switch.
 const READ_EVERY: Duration = Duration::from_secs(10);
+/// While the watch works, the object store is read only once in this many intervals.
+const INTERVALS_WHILE_WATCHED: u32 = 6;
 /// Polling interval while the object store is unavailable.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
@@ -39,7 +41,7 @@ impl GenerationWatch {
         tokio::spawn(async move {
             let both = async {
                 tokio::join!(
-                    follow_store(&store, partitions, &seen),
+                    follow_store(&store, table.clone(), partitions, &seen),
                     follow_table(table, &store, &seen)
                 )
             };
@@ -70,12 +72,22 @@ impl GenerationWatch {
     }
 }
 
-async fn follow_store(store: &Store, partitions: u32, seen: &watch::Sender<Seen>) {
+async fn follow_store(
+    store: &Store,
+    table: Option<Table<wire::Generations>>,
+    partitions: u32,
+    seen: &watch::Sender<Seen>,
+) {
     loop {
         match Generations::read(store, partitions).await {
             Ok(read) => {
                 take(seen, read);
-                sleep(READ_EVERY).await;
+                for _ in 0..INTERVALS_WHILE_WATCHED {
+                    sleep(READ_EVERY).await;
+                    if table.as_ref().and_then(Table::lost_for) != Some(Duration::ZERO) {
+                        break;
+                    }
+                }
             }
             Err(error) => {
                 tracing::debug!(%error, "cannot read the generations; retrying");

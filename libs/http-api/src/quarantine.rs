@@ -6,6 +6,7 @@ use ax_shard_cache::shards::Shards;
 use ax_store::{Quarantined, ShardStore, StoreError};
 use futures::{StreamExt, stream};
 use std::{
+    collections::BTreeMap,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -21,6 +22,9 @@ const GOOD_FOR: Duration = Duration::from_secs(3);
 /// Interval between updates of the metric.
 const WATCH_EVERY: Duration = Duration::from_secs(60);
 
+/// Idle shards without quarantined changes are listed only once in this many updates.
+const LIST_ONCE_IN: u64 = 120;
+
 /// The quarantined changes of all shards.
 #[derive(Debug, Clone, Default)]
 pub struct QuarantinedChanges {
@@ -28,6 +32,8 @@ pub struct QuarantinedChanges {
     pub changes: Vec<Quarantined>,
     /// Total number of quarantined changes in the shards that could be listed.
     pub total: usize,
+    /// Shards that have quarantined changes.
+    pub affected: Vec<ShardId>,
     /// Shards that could not be listed.
     pub unknown: Vec<u32>,
     /// The error from the last shard that could not be listed.
@@ -49,7 +55,7 @@ impl QuarantineCache {
         {
             return listed.clone();
         }
-        let listed = list_all(shards).await;
+        let listed = list_shards(shards, (0..shards.len()).map(ShardId).collect()).await;
         *last = Some((Instant::now(), listed.clone()));
         listed
     }
@@ -58,14 +64,30 @@ impl QuarantineCache {
 /// Lists quarantined changes periodically, so that the metric stays current for alerts even if
 /// nobody requests the status.
 pub async fn watch(shards: Arc<Shards>) {
-    loop {
-        list_all(&shards).await;
+    // The version at which each shard had no quarantined changes.
+    let mut clean = BTreeMap::new();
+    for round in 0.. {
+        let all = (0..shards.len()).map(ShardId);
+        let mut versions: BTreeMap<_, _> = all
+            .clone()
+            .filter_map(|shard| Some((shard, shards.announced_version(shard)?)))
+            .collect();
+        clean.retain(|shard, version| {
+            round % LIST_ONCE_IN != 0 && versions.get(shard) == Some(&*version)
+        });
+        let listed =
+            list_shards(&shards, all.filter(|shard| !clean.contains_key(shard)).collect()).await;
+        versions.retain(|shard, _| {
+            !listed.unknown.contains(&shard.0) && !listed.affected.contains(shard)
+        });
+        clean = versions;
         tokio::time::sleep(WATCH_EVERY).await;
     }
 }
 
-async fn list_all(shards: &Shards) -> QuarantinedChanges {
-    let mut lists = stream::iter((0..shards.len()).map(ShardId))
+/// Lists the `wanted` shards, and updates the metric. The other shards must have no quarantined changes.
+async fn list_shards(shards: &Shards, wanted: Vec<ShardId>) -> QuarantinedChanges {
+    let mut lists = stream::iter(wanted)
         .map(|shard| async move { (shard, list_in_time(shards, shard).await) })
         .buffered(LISTINGS);
     let mut all = QuarantinedChanges::default();
@@ -74,6 +96,7 @@ async fn list_all(shards: &Shards) -> QuarantinedChanges {
             Ok((changes, total)) => {
                 all.changes.extend(changes);
                 all.total += total;
+                all.affected.extend((total > 0).then_some(shard));
             }
             Err(fault) => {
                 all.unknown.push(shard.0);

@@ -84,7 +84,7 @@ impl Status {
     /// Returns the current status. This never fails: unknown fields are left empty.
     pub(crate) async fn report_with(&self, listed: Listed) -> StatusBody {
         let why_not = self.readiness.why_not();
-        let QuarantinedChanges { changes, total, unknown, failure } =
+        let QuarantinedChanges { changes, total, unknown, failure, .. } =
             self.quarantine.list(&self.shards).await;
         let generation = self.root.sharding().generation;
         let (repositories, num_omitted) = self.repositories(listed);

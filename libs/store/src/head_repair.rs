@@ -116,6 +116,28 @@ mod tests {
     use object_store::memory::InMemory;
 
     #[tokio::test]
+    async fn checks_without_a_listing_notice_new_expired_corrupt_and_missing_manifests() {
+        let store = Store::over(Arc::new(InMemory::new()), RetryPolicy::without_waits(1));
+        let shard = store.shard(Generation(1), ShardId(0));
+        let policy = crate::CollectPolicy { keep_last: 1, ..Default::default() };
+        let mut collector = crate::Collector::new(shard.clone(), policy);
+        let first = shard.take_over(Epoch(1), "a", 0).await.unwrap();
+        collector.run(&Default::default(), 0).await.unwrap();
+        assert!(shard.is_still_head(&first).await.unwrap() && collector.is_idle(i64::MAX).await);
+
+        let second = shard.take_over(Epoch(2), "b", 0).await.unwrap();
+        assert!(!shard.is_still_head(&first).await.unwrap() && !collector.is_idle(0).await);
+        collector.run(&Default::default(), 0).await.unwrap();
+        assert!(collector.is_idle(0).await && !collector.is_idle(i64::MAX).await);
+
+        let path = shard.layout.manifest(second.version());
+        shard.objects.replace(&path, "corrupt".into()).await.unwrap();
+        assert!(!shard.is_still_head(&second).await.unwrap());
+        shard.objects.delete(&path).await.unwrap();
+        assert!(!shard.is_still_head(&second).await.unwrap());
+    }
+
+    #[tokio::test]
     async fn a_manifest_of_a_later_release_is_not_taken_for_a_corrupt_one() {
         let store = Store::over(Arc::new(InMemory::new()), RetryPolicy::without_waits(1));
         let shard = store.shard(Generation(1), ShardId(0));

@@ -111,8 +111,28 @@ impl ShardStore {
     }
 
     /// Returns the newest link that this process has seen.
-    pub(crate) fn known_head(&self) -> Option<Arc<Link>> {
+    pub fn known_head(&self) -> Option<Arc<Link>> {
         self.newest.lock().clone()
+    }
+
+    /// Checks that `link` is intact and has no successor. The two reads cost a sixth of a listing.
+    /// They miss a successor that was already collected, so this only suits periodic checks.
+    pub async fn is_still_head(&self, link: &Link) -> Result<bool, StoreError> {
+        let stored = match self
+            .objects
+            .read(&self.layout.manifest(link.version()), manifest::MAX_BYTES)
+            .await
+        {
+            Err(StoreError::ManifestCorrupt { .. }) => None,
+            stored => stored?,
+        };
+        Ok(stored.is_some_and(|bytes| ContentHash::of(&bytes) == link.hash)
+            && !self.has_successor(link.version()).await?)
+    }
+
+    pub(crate) async fn has_successor(&self, version: ManifestVersion) -> Result<bool, StoreError> {
+        let next = self.layout.manifest(ManifestVersion(version.0.saturating_add(1)));
+        Ok(self.objects.stat(&next).await?.is_some())
     }
 
     /// Makes the next call of [`Self::head`] read the newest link again, even if its version is unchanged.

@@ -10,8 +10,8 @@ use tokio::time::{Instant, sleep_until};
 /// A dropped generation is collected only once in this many rounds, because more of it is freed
 /// only when an archive or snapshot expires.
 const DROPPED_ONCE_IN: u64 = 10;
-/// Partially written files are swept only once in this many rounds, because only a killed process
-/// leaves them, and the sweep reads every directory.
+/// Idle shards are listed, and partially written files are swept, only once in this many rounds.
+/// Both need many listings, and rarely find anything.
 const SWEEP_ONCE_IN: u64 = 100;
 
 /// Interval between the runs for a shard that is importing, which replaces segments quickly.
@@ -30,6 +30,7 @@ pub(crate) async fn run(
     let CoordinatorConfig { keep: keep_for, orphan_grace, retention, .. } = *config;
     let policy = CollectPolicy { keep_for, orphan_grace, retention, ..CollectPolicy::default() };
     let (snapshots, mut collectors) = (store.snapshots(), BTreeMap::new());
+    let mut known_snapshots = None;
     for round in 0.. {
         follow_imports(&mut collectors, Instant::now() + config.collect_every).await;
         let all = generations.confirmed().await;
@@ -38,6 +39,10 @@ pub(crate) async fn run(
         {
             tracing::warn!(%error, "cannot remove partially written files from the store directory");
         }
+        let listed = snapshots.list().await.ok().map(|(intact, _)| intact);
+        let is_thorough =
+            round % SWEEP_ONCE_IN == 0 || listed.is_none() || listed != known_snapshots;
+        known_snapshots = listed;
         for entry in all.entries() {
             let (sharding, is_unread) = (all.sharding(entry), is_unread(entry, config));
             let is_retired = || !entry.store.is_empty() && store.other(&entry.store).is_err();
@@ -53,6 +58,8 @@ pub(crate) async fn run(
                 let collector = collectors.entry(label.clone()).or_insert_with(new);
                 if is_unread {
                     collector.set_dropped();
+                } else if !is_thorough && collector.is_idle(now_ms()).await {
+                    continue;
                 }
                 collect(&label, collector).await;
                 if round % DROPPED_ONCE_IN == 0 {

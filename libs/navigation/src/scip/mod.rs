@@ -31,6 +31,9 @@ const UPLOADS_AT_ONCE: usize = 2;
 /// it.
 const IGNORE_DAMAGED_FOR: Duration = Duration::from_secs(600);
 
+/// Most clusters have no uploads, and list them only once in this many intervals.
+const INTERVALS_WHILE_UNUSED: u32 = 4;
+
 /// The uploads of each repository, newest first.
 type Catalogue = BTreeMap<String, Vec<Arc<Upload>>>;
 
@@ -69,7 +72,9 @@ impl ScipIndex {
                 tracing::warn!(%fault, "cannot list the SCIP uploads; keeping the current list");
             }
             was_failing = failure.is_some();
-            tokio::time::sleep(every).await;
+            let is_unused = !was_failing && self.catalogue.load().is_empty();
+            tokio::time::sleep(if is_unused { every * INTERVALS_WHILE_UNUSED } else { every })
+                .await;
         }
     }
 

@@ -3,6 +3,7 @@
 mod bridge;
 mod error;
 mod freshness;
+mod idle;
 mod local_manifests;
 mod offer_copies;
 mod open_spans;
@@ -184,14 +185,7 @@ impl Shards {
         let mut has_all_changes = false;
         let result = self.read_and_show(slot, &mut has_all_changes).await;
         match &result {
-            Ok(view) => {
-                let fault = view.segments().iter().find_map(|open| open.partial()?.lasting_fault());
-                slot.freshness.update_load_fault(fault, true);
-                if let Some(head) = view.head() {
-                    self.cache.remove_replaced(&slot.store, &head.manifest.segments).await;
-                }
-                self.cache.rebalance().await;
-            }
+            Ok(view) => self.maintain(slot, view).await,
             Err(error) if error.is_lasting() => {
                 let fault = CodedError::new(error.code(), error.to_string());
                 slot.freshness.update_load_fault(Some(fault), has_all_changes);

@@ -13,6 +13,11 @@ use tokio::{
 /// bandwidth.
 const REFRESHES: usize = 8;
 
+/// Number of idle shards that each poll checks in the store, while notifications work.
+const IDLE_CHECKS_PER_POLL: u32 = 4;
+/// Maximum number of polls between two such checks of a shard.
+const MAX_POLLS_PER_CHECK: u32 = 24;
+
 /// The shards that this node must keep open.
 pub trait LocalPlacement: Send + Sync {
     /// Checks whether `shard` is placed on this node.
@@ -148,7 +153,9 @@ impl ShardRefresher {
         let mut open_spans = OpenSpans::new(shard);
         let mut placement = self.placement.changes();
         let (mut _without_store, mut _faulty) = (None, None);
-        loop {
+        let polls_per_check =
+            self.shards.len().div_ceil(IDLE_CHECKS_PER_POLL).min(MAX_POLLS_PER_CHECK);
+        for turn in (0..polls_per_check).cycle().skip(shard.0 as usize) {
             self.shards.update_owner(shard, self.has_lost_its_indexer(shard));
             let is_placed = self.placement.has(shard);
             if !is_placed {
@@ -156,7 +163,7 @@ impl ShardRefresher {
             }
             if is_placed || self.shards.is_open(shard) {
                 open_spans.begin(&hint.borrow().causes);
-                let failure = self.refresh(shard, &mut open_spans).await.err();
+                let failure = self.refresh(shard, turn == 0, &mut open_spans).await.err();
                 _without_store =
                     (failure == Some(Code::StoreUnavailable)).then(CountedShard::without_store);
             } else {
@@ -190,9 +197,27 @@ impl ShardRefresher {
         indexer.is_some_and(|id| !id.is_empty() && !is_member(id))
     }
 
-    async fn refresh(&self, shard: ShardId, open_spans: &mut OpenSpans) -> Result<(), Code> {
+    /// Checks whether a new manifest of the shard would be announced to this node.
+    fn has_notifications(&self, shard: ShardId) -> bool {
+        let lost_for = self.cluster.as_ref().and_then(|cluster| cluster.published.lost_for());
+        lost_for.is_some_and(|time| time.is_zero()) && !self.has_lost_its_indexer(shard)
+    }
+
+    async fn refresh(
+        &self,
+        shard: ShardId,
+        is_check_due: bool,
+        open_spans: &mut OpenSpans,
+    ) -> Result<(), Code> {
         let _room = self.room.acquire().await;
-        match self.shards.refresh(shard).await {
+        let refreshed = if self.has_notifications(shard)
+            && let Some(view) = self.shards.confirm_idle(shard, is_check_due).await
+        {
+            Ok(view)
+        } else {
+            self.shards.refresh(shard).await
+        };
+        match refreshed {
             Ok(view) => {
                 open_spans.shown(view.version());
                 if let Some(head) = view.head() {

@@ -58,6 +58,19 @@ impl RollbackDetector {
         state.is_hint_current = hint.caught_up && hint.failure.is_empty() && hint.rebuild.is_none();
     }
 
+    pub fn hinted_version(&self) -> ManifestVersion {
+        self.0.lock().hinted_version
+    }
+
+    /// Checks whether a healthy indexer has announced exactly this manifest.
+    pub fn agrees_with(&self, manifest: &Manifest) -> bool {
+        let state = self.0.lock();
+        state.is_hint_current
+            && !state.is_view_orphaned
+            && (state.hinted_version, state.hinted.position)
+                == (manifest.version, manifest.position().0)
+    }
+
     /// Records that a view of the store's current chain is open.
     pub fn end(&self) {
         self.0.lock().is_view_orphaned = false;

@@ -84,6 +84,7 @@ struct Client {
 #[async_trait]
 impl HttpService for Client {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        metrics::counter!("ax_store_requests_total", "kind" => request_kind(&request)).increment(1);
         if (self.ends_upload)(&request) {
             return self.sending.execute(request).await;
         }
@@ -94,5 +95,19 @@ impl HttpService for Client {
         let deadline = self.silence + Duration::from_secs((num_bytes / SLOWEST) as u64);
         let answer = tokio::time::timeout(deadline, self.sending.execute(request)).await;
         answer.map_err(|late| HttpError::new(HttpErrorKind::Timeout, late))?
+    }
+}
+
+/// Classifies a request as providers bill it. S3 and Google list with `list-type`, and Azure with `comp`.
+fn request_kind(request: &HttpRequest) -> &'static str {
+    let has = |wanted| {
+        request.uri().query().unwrap_or_default().split('&').any(|parameter| parameter == wanted)
+    };
+    match request.method().as_str() {
+        "GET" if has("list-type=2") || has("comp=list") => "list",
+        "GET" | "HEAD" => "read",
+        "DELETE" => "delete",
+        "POST" if has("delete") || has("comp=batch") => "delete",
+        _ => "write",
     }
 }

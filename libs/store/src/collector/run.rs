@@ -33,6 +33,8 @@ pub struct Collector {
     snapshots: Snapshots,
     /// The state of the shard in the last run.
     view: View,
+    /// The pins of the last run, if it succeeded.
+    last_pins: Option<Pins>,
 }
 
 impl ShardStore {
@@ -94,7 +96,7 @@ impl Collector {
     /// Creates a collector for `shard` with an empty cache.
     pub fn new(shard: ShardStore, policy: CollectPolicy) -> Self {
         let snapshots = Store::from(shard.objects.clone()).snapshots();
-        Self { shard, policy, snapshots, view: View::default() }
+        Self { shard, policy, snapshots, view: View::default(), last_pins: None }
     }
 
     /// Makes the collector use `snapshots`, whose cache is shared with other collectors. This is
@@ -115,6 +117,17 @@ impl Collector {
         superseded.any(|(_, link)| link.is_import_step)
     }
 
+    /// Checks with one read that nothing was published or has expired since the last run. It does not
+    /// notice new orphans, deleted snapshots or a rollback.
+    pub async fn is_idle(&self, now_ms: i64) -> bool {
+        let Some((pins, newest)) = self.last_pins.as_ref().zip(self.view.links.keys().last())
+        else {
+            return false;
+        };
+        collector::plan(&self.view, pins, &self.policy, now_ms) == CollectPlan::default()
+            && matches!(self.shard.has_successor(*newest).await, Ok(false))
+    }
+
     /// Deletes everything that the policy, snapshots and `pins` do not retain. After pinning a
     /// version, a reader must check with [`ShardStore::link`] that it still exists. `now_ms` is in
     /// Unix milliseconds.
@@ -122,6 +135,7 @@ impl Collector {
     /// If the newest manifest is corrupt, the run fails before it changes anything, because the
     /// indexer repairs the chain from the earlier manifests.
     pub async fn run(&mut self, pins: &Pins, now_ms: i64) -> Result<CollectReport, StoreError> {
+        self.last_pins = None;
         self.see_chain().await?;
         if let Some(boundary) = collector::plan(&self.view, pins, &self.policy, now_ms).boundary {
             self.retire_links(boundary, now_ms).await?;
@@ -134,6 +148,7 @@ impl Collector {
         pins.segments.extend(self.snapshots.pinned(&self.shard).await?);
         let plan = collector::plan(&self.view, &pins, &self.policy, now_ms);
         self.carry_out(&plan).await?;
+        self.last_pins = Some(pins);
         metrics::counter!("ax_store_collected_total", "kind" => "link")
             .increment(plan.links.len() as u64);
         metrics::counter!("ax_store_collected_total", "kind" => "segment")

@@ -5,12 +5,17 @@ use ax_model::SegmentEntry;
 use std::collections::HashMap;
 
 impl ShardStore {
-    /// Returns the entries whose objects are missing or have the wrong size. It costs one listing.
+    /// Returns the entries whose objects are missing or have the wrong size. It costs one listing,
+    /// or only a read if there is a single entry.
     pub async fn find_missing<'a>(
         &self,
         entries: &[&'a SegmentEntry],
     ) -> Result<Vec<&'a SegmentEntry>, StoreError> {
-        let listed = self.objects.list(&self.layout.segments(), None).await?;
+        let listed = if entries.len() > 1 {
+            self.objects.list(&self.layout.segments(), None).await?
+        } else {
+            Vec::new()
+        };
         let sizes: HashMap<_, _> = listed.into_iter().map(|it| (it.location, it.size)).collect();
         let mut missing = Vec::new();
         for entry in entries {

@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | the newest manifests are lost | a newer version in this process's memory, or in the shard's publish notification | a rebuild |
 //! | the newest manifest is corrupt | reading it in every check | the copy in memory, or else a rebuild |
-//! | a segment is missing or truncated | one listing in every check | a node's copy, or else a rebuild |
+//! | a segment is missing or truncated | a listing, or in an idle shard, one segment per check | a node's copy, or else a rebuild |
 //! | a segment is corrupt | downloading the segments in turn, within a budget for each check | a node's copy, or else a rebuild |
 //!
 //! After a rollback, resuming from the older manifest would also restore the content. A rebuild is
@@ -29,6 +29,9 @@ use tokio::time::{Instant, sleep};
 /// Average number of bytes that a check downloads. Segments are verified whole, so the checks after
 /// a large segment download nothing.
 const BYTES_PER_CHECK: u64 = 32 << 20;
+
+/// An idle shard is listed only once in this many checks, because listings are expensive.
+const LIST_ONCE_IN: usize = 120;
 
 /// The progress of verifying a shard's segments.
 #[derive(Default)]
@@ -76,10 +79,12 @@ impl Worker {
         if self.config.check_store_every.is_zero() {
             return std::future::pending().await;
         }
+        let (mut intact, mut turn) = (None, 0);
         loop {
             sleep(self.config.check_store_every).await;
-            match self.check_store(store).await {
-                Ok(()) => {}
+            turn += 1;
+            match self.check_store(store, intact.take(), turn).await {
+                Ok(head) => intact = head,
                 Err(error @ (IndexerError::RolledBack | IndexerError::HeadUnreadable(_))) => {
                     return error;
                 }
@@ -103,7 +108,7 @@ impl Worker {
         let has_failed = self.last_hint.lock().is_some();
         match self.check_chain(store).await? {
             HeadState::Intact(Some(head)) if has_failed => {
-                if let Err(error) = self.check_segments(store, &head.manifest).await {
+                if let Err(error) = self.check_segments(store, &head.manifest, None).await {
                     tracing::debug!(shard = %self.shard, %error, "cannot check the segments");
                 }
             }
@@ -115,10 +120,28 @@ impl Worker {
         Ok(())
     }
 
-    async fn check_store(&self, store: &ShardStore) -> Result<(), IndexerError> {
+    /// Returns the newest manifest. `last` is the result of the previous check.
+    async fn check_store(
+        &self,
+        store: &ShardStore,
+        last: Option<Arc<Link>>,
+        turn: usize,
+    ) -> Result<Option<Arc<Link>>, IndexerError> {
+        if !turn.is_multiple_of(LIST_ONCE_IN)
+            && last == store.known_head()
+            && let Some(head) = last
+            && store.is_still_head(&head).await?
+        {
+            return self
+                .check_segments(store, &head.manifest, Some(turn))
+                .await
+                .map(|()| Some(head));
+        }
         match self.check_chain(store).await? {
-            HeadState::Intact(Some(head)) => self.check_segments(store, &head.manifest).await,
-            HeadState::Intact(None) => Ok(()),
+            HeadState::Intact(Some(head)) => {
+                self.check_segments(store, &head.manifest, None).await.map(|()| Some(head))
+            }
+            HeadState::Intact(None) => Ok(None),
             HeadState::RolledBack(_) => Err(IndexerError::RolledBack),
             HeadState::Unreadable { version, .. } => Err(IndexerError::HeadUnreadable(version)),
         }
@@ -190,13 +213,23 @@ impl Worker {
         Some(tokio::time::timeout(self.config.lease_ttl, read).await.ok()?.ok()??.value)
     }
 
+    /// Looks for all segments, or only for the one whose `turn` it is, and verifies those that are due.
     async fn check_segments(
         &self,
         store: &ShardStore,
         manifest: &Manifest,
+        turn: Option<usize>,
     ) -> Result<(), IndexerError> {
         let entries = lasting_segments(manifest);
-        let mut damaged = store.find_missing(&entries).await?;
+        let is_healthy = !entries.iter().any(|entry| self.damaged.contains(&entry.id));
+        let mut damaged = match turn.and_then(|turn| turn.checked_rem(entries.len())) {
+            Some(index)
+                if is_healthy && store.find_missing(&[entries[index]]).await?.is_empty() =>
+            {
+                Vec::new()
+            }
+            _ => store.find_missing(&entries).await?,
+        };
         let is_import_stuck = !self.import_warning.lock().is_empty();
         let readable = worth_reading(manifest, is_import_stuck, |id| self.damaged.contains(id));
         for entry in self.verified.due(&readable, &self.damaged, self.config.verify_every) {

@@ -43,6 +43,7 @@ pub async fn keeps_what_the_policy_keeps(place: Place) {
     assert_eq!((report.boundary.0, report.num_links, report.num_segments), (7, 1, 3));
     assert_eq!(collector.run(&Pins::default(), LATER).await.unwrap().num_links, 0);
 
+    assert!(collector.is_idle(LATER).await);
     let error = reader.link(ManifestVersion(3)).await.unwrap_err();
     assert!(matches!(error, StoreError::Collected { .. }), "{error}");
     assert_eq!(reader.head().await.unwrap().unwrap().version().0, 7);
