@@ -301,10 +301,11 @@ indexer:
 
 # -- Ingest reads repositories. Also accepts all `pods` settings.
 ingest:
-  replicas: 1
+  # -- With two or more, history stays available while one restarts
+  replicas: 2
   persistence:
     enabled: true
-    # -- Clones of remote repositories
+    # -- Clones of remote repositories. Each repository is on two volumes
     size: 50Gi
     storageClass: ""
   resources:

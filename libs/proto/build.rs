@@ -7,6 +7,7 @@ const FILES: &[&str] = &[
     "ax/changes/v1/changes.proto",
     "ax/changes/v1/commits.proto",
     "ax/cluster/v1/history.proto",
+    "ax/cluster/v1/mirrors.proto",
     "ax/cluster/v1/purge.proto",
     "ax/cluster/v1/replication.proto",
     "ax/cluster/v1/snapshot.proto",

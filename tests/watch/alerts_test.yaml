@@ -389,6 +389,16 @@ tests:
           - {labels: '{alertname="AxMonitorsLate"}', value: 1}
           - {labels: '{alertname="AxIngestFailing"}', value: 1}
 
+  - name: standby mirrors lag briefly, and then for over an hour
+    interval: 1m
+    input_series:
+      - {series: 'ax_ingest_missing_standbys', values: '3x20 0 2x70'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 70m, exp_samples: []}
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 90m
+        exp_samples: [{labels: '{alertname="AxStandbyMissing"}', value: 1}]
+
   - name: all requests to the chat model fail, and a tenth of those for embeddings
     interval: 1m
     input_series:

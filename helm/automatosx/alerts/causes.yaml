@@ -142,6 +142,15 @@ groups:
           summary: Ingest keeps failing to index the history of a repository
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxIngestFailing.md
 
+      # A standby lags for a moment after each push, and for longer during its first clone.
+      - alert: AxStandbyMissing
+        expr: sum by (namespace) (ax_ingest_missing_standbys) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $value }} repositories have no current standby mirror'
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxStandbyMissing.md
+
       # Indexers retry within five minutes. The shard is not stalled, so AxShardBlocked does not fire.
       - alert: AxCompactionFailing
         expr: sum by (namespace, code) (increase(ax_indexer_setbacks_total[15m])) > 0

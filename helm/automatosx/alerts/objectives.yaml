@@ -5,13 +5,13 @@
 groups:
   - name: automatosx-objectives
     rules:
-      # At most 1 in 1,000 searches may fail. A timeout (504) is the caller's own deadline, and counts as slow instead.
+      # At most 1 in 1,000 reads may fail. A timeout (504) is the caller's own deadline, and counts as slow instead.
       - record: ax:slo_total:rate5m
         labels: {slo: errors}
-        expr: sum by (namespace) (rate(ax_query_http_requests_total{route=~"/|/api/v1/(search|search/stream|symbols|definitions|references|file)"}[5m]))
+        expr: sum by (namespace) (rate(ax_query_http_requests_total{route=~"/|/api/v1/(search|search/stream|symbols|definitions|references|file|blame|commits|diff|trend|review|rewrite)"}[5m]))
       - record: ax:slo_bad:rate5m
         labels: {slo: errors}
-        expr: sum by (namespace) (rate(ax_query_http_requests_total{route=~"/|/api/v1/(search|search/stream|symbols|definitions|references|file)",status=~"5..",status!="504"}[5m]))
+        expr: sum by (namespace) (rate(ax_query_http_requests_total{route=~"/|/api/v1/(search|search/stream|symbols|definitions|references|file|blame|commits|diff|trend|review|rewrite)",status=~"5..",status!="504"}[5m]))
       - record: ax:slo_allowed:ratio
         labels: {slo: errors}
         expr: vector(0.001)

@@ -59,7 +59,10 @@ def within(metric: str, bound: str) -> str:
     return share(f'{metric}_bucket{{{here},le=~"{bound}([.]0)?"}}', f"{metric}_count{{{here}}}")
 
 
-SEARCHES = 'namespace=~"$namespace",route=~"/|/api/v1/(search|search/stream|symbols|definitions|references|file)"'
+SEARCHES = (
+    'namespace=~"$namespace",route=~"/|/api/v1/(search|search/stream|symbols|definitions|references|file'
+    '|blame|commits|diff|trend|review|rewrite)"'
+)
 FAILED = share(
     f'ax_query_http_requests_total{{{SEARCHES},status=~"5..",status!="504"}}',
     f"ax_query_http_requests_total{{{SEARCHES}}}",
@@ -159,6 +162,10 @@ DASHBOARDS: dict[str, dict[str, list[Panel]]] = {
             Panel("Repositories", NUMBER, {"repositories": gauge("ax_ingest_repositories")}),
             Panel("Files emitted", PER_SECOND, {"files": rate("ax_ingest_files_total")}),
             Panel("Failed repository checks", PER_SECOND, {"{{code}}": rate("ax_ingest_errors_total", "code")}),
+        ],
+        "Git mirrors": [
+            Panel("Missing standbys", NUMBER, {"repositories": gauge("ax_ingest_missing_standbys", how="sum")}),
+            Panel("Standby fetches", PER_SECOND, {"fetches": rate("ax_ingest_standby_fetches_total")}),
         ],
         "Indexers": [
             Panel("Failures", PER_SECOND, {

@@ -89,7 +89,7 @@ spec:
     {{- end }}
 {{- end }}
 ---
-{{- /* Each ingest process has its own mirrors, so query nodes contact all of them. */}}
+{{- /* Each ingest process has its own mirrors, so query nodes need the address of each. */}}
 apiVersion: v1
 kind: Service
 metadata:

@@ -21,6 +21,10 @@ spec:
   {{- if $keeps }}
   serviceName: {{ $name }}
   podManagementPolicy: Parallel
+  {{- if eq $role "ingest" }}
+  {{- /* Query nodes find ingest through DNS. Let cached records expire before the next pod restarts. */}}
+  minReadySeconds: 30
+  {{- end }}
   {{- if and $own.persistence.enabled (not $own.persistence.existingClaim) }}
   {{- if $votes }}
   {{- /* An accidental scale-down must not delete the logs of a majority. */}}

@@ -84,7 +84,7 @@ async fn follow_store(
                 take(seen, read);
                 for _ in 0..INTERVALS_WHILE_WATCHED {
                     sleep(READ_EVERY).await;
-                    if table.as_ref().and_then(Table::lost_for) != Some(Duration::ZERO) {
+                    if !table.as_ref().is_some_and(Table::is_live) {
                         break;
                     }
                 }

@@ -17,6 +17,7 @@ mod journal;
 mod level;
 mod lock;
 mod membership;
+mod mirrors;
 pub mod monitors;
 mod record;
 mod record_table;
@@ -32,20 +33,20 @@ pub use generation_watch::GenerationWatch;
 pub use generations::{Generations, state_name};
 pub use journal::Cursor;
 pub use level::{LEVEL, PLUGINS as PLUGINS_LEVEL};
-pub use lock::Lock;
+pub use lock::{Lock, LockHolder};
 pub use membership::Membership;
 
 pub use record::{ELECTION_KEY, Record, SCHEDULED_JOB, role_name, shard_key};
 pub use record_table::{SnapshotField, SnapshotVisitor, visit_snapshot_fields};
-pub use table::{Rows, Table};
+pub use table::{Row, Rows, Table};
 
 pub use ax_coordination::UsageWatch;
 pub use ax_proto::cluster::{
     Assignment, BranchPosition, Cause, DrainRequest, GenerationEntry, GenerationState,
-    IngestCheckpoint, IngestProgress, IngestRequest, KeptState, Member, Overtaken, ParserCrash,
-    PendingEmission, Published, PurgeOrder, PurgeReceipt, PurgeStart, PurgedContent, PurgedPath,
-    RebuildProgress, RebuildRequest, Registration, RepositoryFacts, Role, Schema, Shape,
-    StreamMark,
+    IngestCheckpoint, IngestProgress, IngestRequest, KeptState, Member, MirrorCopy, Overtaken,
+    ParserCrash, PendingEmission, Published, PurgeOrder, PurgeReceipt, PurgeStart, PurgedContent,
+    PurgedPath, RebuildProgress, RebuildRequest, Registration, RepositoryFacts, Role, Schema,
+    Shape, StreamMark,
 };
 pub use ax_proto::connections::Connection;
 pub use ax_proto::jobs;

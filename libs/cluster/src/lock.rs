@@ -1,13 +1,25 @@
 //! A lease-based lock that avoids duplicate work. It provides no fencing: a holder that stalls past
 //! its lease may resume while another process holds the lock. Use compare-and-set for safety.
 
-use crate::{Cluster, ClusterError};
+use crate::{Cluster, ClusterError, Row};
 use ax_coordination::{CasOutcome, Expect, LeaseKeeper};
 use bytes::Bytes;
 use std::collections::BTreeMap;
 
 /// Prefix of lock keys.
 const PREFIX: &str = "locks/";
+
+/// The holder of a lock. Watch these rows instead of retrying a lock, because every attempt is a write.
+#[derive(Clone, PartialEq)]
+pub struct LockHolder(pub String);
+
+impl Row for LockHolder {
+    const KEY_PREFIX: &'static str = PREFIX;
+
+    fn parse(_key: &str, value: &Bytes) -> Result<Self, ClusterError> {
+        Ok(Self(String::from_utf8_lossy(value).into_owned()))
+    }
+}
 
 /// A lock that is held until it is released or its lease expires.
 pub struct Lock {

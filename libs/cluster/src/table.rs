@@ -1,7 +1,8 @@
 //! A live copy of all records of one type.
 
-use crate::{Cluster, Cursor, Record, cluster::decode, journal::Journal};
+use crate::{Cluster, ClusterError, Cursor, Record, cluster::decode, journal::Journal};
 use ax_coordination::{Coordination, CoordinationError, Entry, Event, Listing};
+use bytes::Bytes;
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{sync::watch, time::Instant};
@@ -9,6 +10,23 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 /// Records, keyed by the part of the key after the prefix.
 pub type Rows<R> = Arc<BTreeMap<String, R>>;
+
+/// A value that a [`Table`] can hold: a whole record, or only the part that a reader needs.
+pub trait Row: Clone + PartialEq + Send + Sync + 'static {
+    /// The prefix of the keys.
+    const KEY_PREFIX: &'static str;
+
+    /// Parses the value of a key.
+    fn parse(key: &str, value: &Bytes) -> Result<Self, ClusterError>;
+}
+
+impl<R: Record> Row for R {
+    const KEY_PREFIX: &'static str = R::PREFIX;
+
+    fn parse(key: &str, value: &Bytes) -> Result<Self, ClusterError> {
+        decode(key, value)
+    }
+}
 
 /// Delay before retrying after the store fails to respond.
 const RETRY_AFTER: Duration = Duration::from_millis(300);
@@ -32,6 +50,11 @@ impl Cluster {
     pub fn table<R: Record>(&self) -> Table<R> {
         Table::follow(self.store().clone(), self.key::<R>(""))
     }
+
+    /// Like [`Self::table`], for rows that are not records, and do not belong to a generation.
+    pub fn view<R: Row>(&self) -> Table<R> {
+        Table::follow(self.store().clone(), R::KEY_PREFIX.to_owned())
+    }
 }
 
 impl<R> Clone for Table<R> {
@@ -45,7 +68,7 @@ impl<R> Clone for Table<R> {
     }
 }
 
-impl<R: Record> Table<R> {
+impl<R: Row> Table<R> {
     /// Starts watching the keys under `prefix`.
     fn follow(store: Arc<dyn Coordination>, prefix: String) -> Self {
         let (publish, rows) = watch::channel(None);
@@ -86,6 +109,11 @@ impl<R: Record> Table<R> {
         self.is_loaded().then(|| self.lost_at.lock().map_or(Duration::ZERO, |at| at.elapsed()))
     }
 
+    /// Checks whether the rows have been loaded, and the watch works.
+    pub fn is_live(&self) -> bool {
+        self.is_loaded() && self.lost_at.lock().is_none()
+    }
+
     /// Waits for the first listing, and returns the rows.
     pub async fn loaded(&self) -> Rows<R> {
         let mut rows = self.rows.clone();
@@ -110,7 +138,7 @@ trait RowSink: Send + Sync {
     fn apply(&self, journal: &Mutex<Journal>, events: Vec<Event>);
 }
 
-impl<R: Record> RowSink for watch::Sender<Option<Rows<R>>> {
+impl<R: Row> RowSink for watch::Sender<Option<Rows<R>>> {
     fn replace(&self, journal: &Mutex<Journal>, entries: Vec<Entry>) {
         let mut rows = BTreeMap::new();
         for entry in entries {
@@ -182,7 +210,7 @@ async fn follow_once(
 }
 
 /// Applies events to the published rows. Copies the rows only if a reader still holds them.
-fn apply<R: Record>(
+fn apply<R: Row>(
     publish: &watch::Sender<Option<Rows<R>>>,
     journal: &Mutex<Journal>,
     events: Vec<Event>,
@@ -215,8 +243,8 @@ fn apply<R: Record>(
 
 /// Sets a row. A row that cannot be decoded is skipped with a warning, so that it does not block
 /// the others.
-fn set_row<R: Record>(rows: &mut BTreeMap<String, R>, key: String, value: &bytes::Bytes) {
-    match decode::<R>(&key, value) {
+fn set_row<R: Row>(rows: &mut BTreeMap<String, R>, key: String, value: &Bytes) {
+    match R::parse(&key, value) {
         Ok(row) => {
             rows.insert(record_id::<R>(&key).to_owned(), row);
         }
@@ -227,8 +255,8 @@ fn set_row<R: Record>(rows: &mut BTreeMap<String, R>, key: String, value: &bytes
     }
 }
 
-fn record_id<R: Record>(key: &str) -> &str {
-    key.split_once(R::PREFIX).map_or(key, |(_, id)| id)
+fn record_id<R: Row>(key: &str) -> &str {
+    key.split_once(R::KEY_PREFIX).map_or(key, |(_, id)| id)
 }
 
 #[cfg(test)]

@@ -33,7 +33,7 @@ pub struct Filter {
 }
 
 /// The filter usage recorded in checkpoints.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct UsedFilters {
     names: BTreeSet<String>,
     /// Whether any content was filtered. Checkpoints from older releases do not record filter

@@ -23,7 +23,7 @@ pub use reachable::find_path;
 
 use ax_content::{ContentReader, Filter};
 use ax_git::{
-    source::{GitRepo, Mirror, SourceLocation, head_commit},
+    source::{GitRepo, Mirror, MirrorStamp, SourceLocation, head_commit},
     tree_diff::git_path,
 };
 use ax_history::{Graph, LogCursor};
@@ -167,6 +167,15 @@ impl Reader<'_> {
     fn object_id(&self, hex: &str) -> Option<ObjectId> {
         ObjectId::from_hex(hex.as_bytes()).ok().filter(|id| id.kind() == self.repo.object_hash())
     }
+}
+
+/// Returns the version that the mirror of a remote has reached, or `None` if there is no mirror. Blocking.
+pub fn mirror_version(
+    data_dir: &Path,
+    Registration { name, source, .. }: &Registration,
+) -> Option<u64> {
+    let name = RepoName::new(name).ok().filter(|name| !Mirror::is_fresh(data_dir, name, source))?;
+    Some(MirrorStamp::read(&Mirror::folder(data_dir, &name, source)).version)
 }
 
 /// Opens a local repository, or the mirror of a remote.

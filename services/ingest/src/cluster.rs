@@ -6,10 +6,11 @@ use crate::{
     monitors::{ActiveMonitors, MonitorCatalogue},
     ports::{BlobSink, Claim, Orphan, Records, StoredCheckpoint},
     registration_diff::compare_sorted,
+    replicas::{CLAIMS, Replicas},
 };
 use async_trait::async_trait;
 use ax_cluster::{
-    Cluster, ClusterError, IngestRequest, Lock, Record as _, Table,
+    Cluster, ClusterError, IngestRequest, Lock, LockHolder, MirrorCopy, Record as _, Table,
     replication::{ReplicationError, Replicator},
 };
 use ax_content::UsedFilters;
@@ -24,8 +25,6 @@ use std::{
 };
 use tokio::sync::{Mutex, OnceCell, watch};
 
-/// Key prefix of the locks that processes use to claim repositories.
-pub(crate) const CLAIMS: &str = "ingest/";
 /// How long to wait for the registrations to load for the first time.
 const LOAD_FOR: Duration = Duration::from_secs(2);
 
@@ -79,6 +78,8 @@ pub struct ClusterRecords {
     /// Filters recorded in the checkpoints, cached when all checkpoints are first read.
     used_filters: OnceCell<UsedFilters>,
     monitors: MonitorCatalogue,
+    holders: Table<LockHolder>,
+    replicas: Option<Replicas>,
 }
 
 impl ClusterRecords {
@@ -95,6 +96,8 @@ impl ClusterRecords {
             changes: Mutex::new(registrations.clone()),
             registrations,
             progress: cluster.table(),
+            holders: cluster.view(),
+            replicas: None,
             names: Mutex::default(),
             monitors: MonitorCatalogue::new(cluster.clone(), store.clone()),
             replicator: Replicator::new(cluster.clone(), store),
@@ -105,6 +108,17 @@ impl ClusterRecords {
             requests: OnceLock::new(),
             used_filters: OnceCell::new(),
         }
+    }
+
+    /// Enables standby mirrors. `own` has this process's disk, node and zone.
+    pub fn replicating(self, own: MirrorCopy) -> Self {
+        Self { replicas: Some(Replicas::follow(&self.cluster, self.holders.clone(), own)), ..self }
+    }
+
+    /// Checks that a repository was removed, and not lost by the coordination store.
+    pub(crate) async fn is_removed(&self, name: &str) -> Result<bool, IngestError> {
+        Ok(self.cluster.get::<Registration>(name).await?.is_none()
+            && !self.replicator.has_registration_backup(name).await?)
     }
 
     pub(crate) fn cluster(&self) -> &Cluster {
@@ -255,8 +269,27 @@ impl Records for ClusterRecords {
         if handover.as_ref().is_some_and(Handover::is_requested) {
             return Ok(None);
         }
-        let lease = self.lease().await?;
         let key = format!("{CLAIMS}{name}");
+        if let Some(replicas) = &self.replicas {
+            _ = tokio::time::timeout(LOAD_FOR, replicas.loaded()).await; // The lock reports an outage.
+        }
+        let is_invited = handover
+            .as_ref()
+            .is_some_and(|handover| handover.requests.rows().contains_key(&handover.own.id()));
+        let is_for_another = match self.holders.rows().get(&key) {
+            Some(LockHolder(holder)) => *holder != self.holder,
+            None => {
+                !is_invited
+                    && self
+                        .replicas
+                        .as_ref()
+                        .is_some_and(|replicas| replicas.should_yield(name.as_str()))
+            }
+        };
+        if is_for_another && self.holders.is_live() {
+            return Ok(None);
+        }
+        let lease = self.lease().await?;
         let lock = Lock::try_take(&self.cluster, &key, &self.holder, &lease).await?;
         Ok(lock.map(|lock| {
             Box::new(LockClaim { lock: Some(lock), lease, handover }) as Box<dyn Claim>
@@ -350,6 +383,10 @@ impl Records for ClusterRecords {
             at_ms: ax_model::now_ms(),
         };
         self.send(&request).await
+    }
+
+    fn replicas(&self) -> Option<&Replicas> {
+        self.replicas.as_ref()
     }
 
     fn holder(&self) -> &str {

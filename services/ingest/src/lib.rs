@@ -25,6 +25,7 @@ mod published_offsets;
 pub mod purge;
 mod registration;
 mod registration_diff;
+pub mod replicas;
 mod scheduler;
 mod service;
 pub mod sharing;

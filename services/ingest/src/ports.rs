@@ -143,6 +143,11 @@ pub trait Records: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Returns the copies of the mirrors, or `None` if this process does not replicate them.
+    fn replicas(&self) -> Option<&crate::replicas::Replicas> {
+        None
+    }
+
     /// Returns the name that distinguishes this process from other ingest processes.
     fn holder(&self) -> &str {
         "alone"

@@ -46,7 +46,7 @@ pub async fn clean(
     Ok(Vec::from_iter(blocking(move || check_source(&data_dir, &registration, &order)).await?))
 }
 
-async fn list_mirrors(data_dir: &Path) -> Result<BTreeSet<PathBuf>, IngestError> {
+pub(crate) async fn list_mirrors(data_dir: &Path) -> Result<BTreeSet<PathBuf>, IngestError> {
     let mut folders = BTreeSet::new();
     for parent in ["mirrors", "submodules"].map(|name| data_dir.join(name)) {
         let failed = |error| disk_error(&parent, &error);

@@ -91,6 +91,8 @@ records! {
         backup: none, snapshot: none;
     IngestProgress: "progress/", |progress| progress.name.clone(),
         backup: none, snapshot: none;
+    MirrorCopy: "mirrors/", |copy| format!("{}@{}", copy.name, copy.disk),
+        backup: none, snapshot: none;
     IngestRequest: "ingest-requests/", |request|
         format!("{}/{}", if request.taker.is_empty() { "check" } else { "move" }, request.name),
         backup: none, snapshot: none;

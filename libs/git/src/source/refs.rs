@@ -26,6 +26,18 @@ pub struct Refs {
     pub has_aliases: bool,
 }
 
+impl Refs {
+    /// Returns a digest of the branches and tags, which is the same in all current mirrors of a remote.
+    pub fn digest(&self) -> String {
+        let lines = |refs: &[(String, ObjectId)]| {
+            refs.iter().map(|(name, id)| format!("{id} {name}")).collect::<Vec<_>>().join("\n")
+        };
+        let text =
+            format!("{}\0{}\0{}", self.default_branch, lines(&self.heads), lines(&self.tags));
+        ax_model::ContentHash::of(text.as_bytes()).to_string()
+    }
+}
+
 pub(crate) fn tip(
     repo: &gix::Repository,
     name: &str,

@@ -36,11 +36,15 @@ impl Root {
     /// Sends a request to ingest, if the caller may read the repository. Ingest does not check that.
     pub async fn ask_history(
         &self,
-        request: HistoryRequest,
+        mut request: HistoryRequest,
     ) -> Result<HistoryResponse, CodedError> {
         if !self.may_read(&request.repo) {
             return Err(no_history("the repository is not registered"));
         }
+        let known = self
+            .cluster()
+            .and_then(|cluster| Some(cluster.registrations.rows().get(&request.repo)?.number));
+        request.registration_number = known.unwrap_or_default();
         let (repo, revision, path) =
             (request.repo.clone(), request.commit.clone(), request.path.clone());
         let scoped = |gap: Missing| Missing {

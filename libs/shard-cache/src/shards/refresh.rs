@@ -199,8 +199,8 @@ impl ShardRefresher {
 
     /// Checks whether a new manifest of the shard would be announced to this node.
     fn has_notifications(&self, shard: ShardId) -> bool {
-        let lost_for = self.cluster.as_ref().and_then(|cluster| cluster.published.lost_for());
-        lost_for.is_some_and(|time| time.is_zero()) && !self.has_lost_its_indexer(shard)
+        self.cluster.as_ref().is_some_and(|cluster| cluster.published.is_live())
+            && !self.has_lost_its_indexer(shard)
     }
 
     async fn refresh(

@@ -279,6 +279,11 @@ impl Scheduler {
                 });
                 if is_watched { alone } else { alone.max(self.shared_wait(&mut entry, took, now)) }
             }
+            // A watch reports free claims, so with many remotes this is only a fallback.
+            Ended::ClaimedElsewhere if entry.lane == Lane::Remote => {
+                let round = CLAIMING * DUTY_OF_ALL * self.repos.len() as u32;
+                scattered(round.min(MAX_SHARED_WAIT), chance).max(CLAIM_EVERY)
+            }
             Ended::ClaimedElsewhere => CLAIM_EVERY.max(self.shared_wait(&mut entry, CLAIMING, now)),
             Ended::Failed => {
                 scattered(self.backoff.delay(entry.failures.saturating_sub(1)), chance)

@@ -111,6 +111,9 @@ impl IngestService {
         self.shared.progress.send_if_modified(|all| all.remove(name).is_some());
         let now = self.begun.elapsed();
         self.scheduler.finished(name, Ended::ClaimedElsewhere, now, chance());
+        if worker.standby.has_mirror() {
+            self.scheduler.set_new(name, false);
+        }
         self.keep_unchecked(name, now);
         if let Some(slot) = self.slots.get_mut(name) {
             slot.take_back(worker);

@@ -23,7 +23,7 @@ pub(crate) struct Pacing {
     meters: Mutex<BTreeMap<String, Arc<Meter>>>,
     /// Time of each repository's last webhook.
     webhooks: Mutex<BTreeMap<String, Instant>>,
-    /// Repositories that a listing shows as changed.
+    /// Repositories that a listing or a watch shows as changed.
     changed: Mutex<BTreeSet<String>>,
     /// Wakes the service after a repository has changed or a pause has ended early.
     pub(super) wake: Notify,
@@ -79,7 +79,12 @@ impl IngestHandle {
             return;
         }
         self.forward(&registration.name, None).await;
-        self.shared.pacing.changed.lock().insert(registration.name.clone());
+        self.recheck([registration.name.clone()]);
+    }
+
+    /// Triggers a step for each repository, without overtaking webhooks.
+    pub(crate) fn recheck(&self, names: impl IntoIterator<Item = String>) {
+        self.shared.pacing.changed.lock().extend(names);
         self.shared.pacing.wake.notify_one();
     }
 }

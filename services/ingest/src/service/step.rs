@@ -4,7 +4,7 @@ use super::{Discard, Shared, progress_report::show, trace::StepTrace};
 use crate::{
     Deps, IngestConfig, IngestError, SyncReport,
     ports::Claim,
-    sync::{Capacity, Control, Worker},
+    sync::{Capacity, Control, LocalMirror, Worker},
 };
 use ax_git::{progress::Progress, watcher::Watcher};
 use ax_model::now_ms;
@@ -65,10 +65,14 @@ impl Step {
         };
         let result = match self.claim().await {
             Ok(Some(claim)) => {
+                self.worker.standby = Default::default();
                 self.claim = Some(claim.clone());
                 Some(self.work(claim, &progress, started).await)
             }
-            Ok(None) => None,
+            Ok(None) => {
+                self.stand_by().await;
+                None
+            }
             Err(error) => {
                 progress.fail(&error.fault());
                 Some(Err(error))
@@ -89,12 +93,27 @@ impl Step {
     async fn claim(&mut self) -> Result<Option<Arc<dyn Claim>>, IngestError> {
         if let Some(held) = self.claim.take().filter(|claim| !claim.is_lost()) {
             if held.is_requested() {
-                _ = self.worker.discard_copies(&self.config).await; // A failure only wastes space.
+                // A replicated mirror stays until its replacement is ready.
+                if LocalMirror::of(&self.deps, &self.config, self.worker.registration()).is_none() {
+                    _ = self.worker.discard_copies(&self.config).await; // A failure only wastes space.
+                }
                 return Ok(None);
             }
             return Ok(Some(held));
         }
         Ok(self.deps.records.claim(self.worker.name()).await?.map(Arc::from))
+    }
+
+    /// Updates or deletes this process's mirror of a repository that another process owns.
+    async fn stand_by(&mut self) {
+        let registration = self.worker.registration().clone();
+        self.config.access.connection = self.shared.connection_account(&registration);
+        let Some(mirror) = LocalMirror::of(&self.deps, &self.config, &registration) else { return };
+        self.worker.reset();
+        if let Err(error) = self.worker.standby.step(&mirror, &self.stop).await {
+            self.shared.pacing.note_failure(&registration.source, &error);
+            tracing::warn!(repo = registration.name, %error, "cannot update a standby mirror; will retry");
+        }
     }
 
     async fn work(

@@ -5,16 +5,21 @@
 //! other directly. A lost request is harmless: the next poll finds the push, and the next
 //! rebalancing round requests the repository again.
 
+mod mirrors;
 mod rebalance;
 
 use crate::{IngestHandle, cluster::ClusterRecords};
 use ax_cluster::{IngestRequest, Rows};
 use ax_coordination::Expect;
-use std::sync::Arc;
+use std::{path::PathBuf, sync::Arc};
 
 /// Runs until dropped.
-pub async fn run(records: Arc<ClusterRecords>, ingest: IngestHandle) {
-    tokio::join!(handle_requests(&records, &ingest), rebalance::run(&records, &ingest));
+pub async fn run(records: Arc<ClusterRecords>, ingest: IngestHandle, data_dir: PathBuf) {
+    tokio::join!(
+        handle_requests(&records, &ingest),
+        rebalance::run(&records, &ingest),
+        mirrors::run(&records, &ingest, &data_dir)
+    );
 }
 
 /// Triggers a check for each repository with a new request. The check also performs any handover.

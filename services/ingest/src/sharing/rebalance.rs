@@ -5,9 +5,8 @@
 //! process claims the repository.
 
 use crate::{
-    IngestError, IngestHandle, Phase,
-    cluster::{CLAIMS, ClusterRecords},
-    ports::Records as _,
+    IngestError, IngestHandle, Phase, cluster::ClusterRecords, ports::Records as _,
+    replicas::CLAIMS,
 };
 use ax_cluster::{IngestRequest, Lock, Member, Record as _, Role};
 use ax_coordination::Expect;
@@ -19,7 +18,7 @@ use tokio::time::sleep;
 
 /// Interval between rebalancing rounds.
 const ROUND_EVERY: Duration = Duration::from_secs(10);
-/// Maximum number of repositories moved per round. Each one must be cloned again.
+/// Maximum number of repositories moved per round. Each one may have to be cloned.
 const MOVES_PER_ROUND: usize = 8;
 /// Interval between attempts to claim the requested repositories.
 const CLAIM_EVERY: Duration = Duration::from_millis(500);
@@ -80,6 +79,9 @@ async fn run_round(
             .shown(&registration.name)
             .is_some_and(|progress| progress.phase == Phase::Done.as_str())
     });
+    if let Some(replicas) = records.replicas() {
+        movable.sort_by_cached_key(|registration| replicas.own_copy(&registration.name).is_none());
+    }
     let holders = Lock::holders(records.cluster(), CLAIMS).await?;
     let taker = records.holder().to_owned();
     let moves = try_blocking(move || {

@@ -35,20 +35,24 @@ mod control;
 mod deps;
 mod emission;
 mod emptied;
+mod fetch_timeout;
 mod history;
 mod incomplete;
 mod last_sync;
+mod local_mirror;
 mod pending;
 mod preview;
 mod removal;
 mod report;
 mod source_options;
+mod standby;
 mod takeover;
 mod worker;
 
 pub use capacity::Capacity;
 pub use control::Control;
 pub use deps::Deps;
+pub(crate) use local_mirror::LocalMirror;
 pub use report::{Outcome, SyncReport};
 pub use worker::Worker;
 

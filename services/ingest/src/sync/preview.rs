@@ -55,7 +55,14 @@ impl Worker {
             let num_files = min_files.div_ceil(FILES_PER_PREVIEWED);
             Ok(Some(source.partial_snapshot(&name, &options, num_files, &stop)?))
         });
-        let Some(snapshot) = self.within_timeout(config, control, scanning).await? else {
+        let Some(snapshot) = super::fetch_timeout::within_timeout(
+            self.registration(),
+            config,
+            &control.stop,
+            scanning,
+        )
+        .await?
+        else {
             return Ok(());
         };
         self.check_safe_to_emit(deps, config, &snapshot, None).await?;

@@ -5,12 +5,15 @@ use super::{
     deps::Deps,
     emission::{Emission, Emitted},
     emptied,
+    fetch_timeout::{unreachable, within_timeout},
     history::{HistoryIndex, Scope},
     incomplete,
     last_sync::{Fingerprint, LastSync, Unchanged, watch},
+    local_mirror::LocalMirror,
     removal::{drop_folders, remove},
     report::{Outcome, SyncReport},
     source_options::{phase, snapshot_options, source_config},
+    standby::Standby,
     takeover::Takeover,
 };
 use crate::{
@@ -32,7 +35,7 @@ use ax_telemetry::try_blocking;
 use parking_lot::Mutex;
 use std::{
     path::Path,
-    sync::{Arc, atomic::Ordering},
+    sync::Arc,
     time::{Duration, Instant},
 };
 use tracing::Instrument;
@@ -56,6 +59,7 @@ pub struct Worker {
     is_watched: bool,
     history: HistoryIndex,
     deferred: DeferredPushes,
+    pub(crate) standby: Standby,
 }
 
 /// Result of a scan.
@@ -84,6 +88,7 @@ impl Worker {
             is_watched: false,
             history: HistoryIndex::default(),
             deferred: DeferredPushes::default(),
+            standby: Standby::default(),
         })
     }
 
@@ -203,8 +208,12 @@ impl Worker {
         if self.is_unchanged(deps, control).await? {
             return Ok(SyncReport::new(Outcome::UpToDate, VersionToken::new(deps.generation)));
         }
+        let scanning = Box::pin(self.scan(deps, config, control));
         let Scan { snapshot, fingerprint, is_watched, took } =
-            self.scan(deps, config, control).await?;
+            match LocalMirror::of(deps, config, &self.registration) {
+                Some(mirror) => mirror.announce_after(scanning).await?,
+                None => scanning.await?,
+            };
         (self.scan_duration, self.is_watched, self.has_scanned) = (took, is_watched, true);
         self.notes = SourceNotes { history: self.history.progress(), ..snapshot.notes.clone() };
         control.progress.set_notes(self.notes.clone());
@@ -308,25 +317,7 @@ impl Worker {
             let took = if is_timed { started.elapsed() } else { Duration::ZERO };
             Ok(Scan { snapshot, fingerprint, is_watched, took })
         });
-        self.within_timeout(config, control, scanning).await
-    }
-
-    /// Waits for a scan, and stops it if it exceeds the fetch timeout.
-    pub(super) async fn within_timeout<T>(
-        &self,
-        config: &IngestConfig,
-        control: &Control,
-        scanning: impl Future<Output = Result<T, IngestError>>,
-    ) -> Result<T, IngestError> {
-        let limit = config.fetch_timeout;
-        match tokio::time::timeout(limit, scanning).await {
-            Ok(scanned) => scanned,
-            Err(_) => {
-                control.stop.store(true, Ordering::Relaxed); // the thread exits when it can
-                let reason = format!("timed out after {} s", limit.as_secs());
-                Err(unreachable(&self.registration, &reason))
-            }
-        }
+        within_timeout(&self.registration, config, &control.stop, scanning).await
     }
 
     /// Checks whether no emission has completed since the repository was registered.
@@ -445,9 +436,15 @@ impl Worker {
         &mut self,
         config: &IngestConfig,
     ) -> Result<(), IngestError> {
+        self.reset();
+        self.standby = Standby::default();
+        drop_folders(config, &self.name, &self.registration.source).await
+    }
+
+    /// Closes the source, and clears the state that only an owner needs.
+    pub(crate) fn reset(&mut self) {
         (self.source, self.last_sync, self.has_scanned) = (Arc::default(), None, false);
         (self.history, self.deferred) = Default::default();
-        drop_folders(config, &self.name, &self.registration.source).await
     }
 
     /// Checks whether any unreadable file has become readable. Objects can reappear when a partly
@@ -484,9 +481,4 @@ impl Worker {
             tracing::warn!(repo = %self.name, %error, "cannot delete old trees");
         }
     }
-}
-
-fn unreachable(registration: &Registration, reason: &str) -> IngestError {
-    let url = ax_model::without_secrets(&registration.source);
-    IngestError::Source(SourceError::Unreachable { url, reason: reason.to_owned() })
 }

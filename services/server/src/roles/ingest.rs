@@ -10,7 +10,7 @@ use super::{
     startup::{Backends, Startup},
 };
 use ax_changes::ChangeLog;
-use ax_cluster::{Cluster, Member, Membership, Role, replication::Replicator};
+use ax_cluster::{Cluster, Member, Membership, MirrorCopy, Role, replication::Replicator};
 use ax_config::Config;
 use ax_ingest::{
     Deps, IngestHandle, IngestService,
@@ -33,9 +33,10 @@ const PUSH_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Starts ingest in this process. The returned handle accepts push notifications. `listens` is
 /// whether the caller serves `ingest.listen`, which is then published as this member's address.
+/// With a `disk`, this process takes part in the replication of mirrors.
 pub(crate) async fn start(
     config: &Config,
-    listens: bool,
+    (listens, disk): (bool, Option<String>),
     (cluster, store, plugins): (&Cluster, &Store, &Plugins),
     log: &Arc<dyn ChangeLog>,
     work: &mut JoinSet<()>,
@@ -44,8 +45,12 @@ pub(crate) async fn start(
     let settings = settings(config);
     let ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
     let holder = member_id(config, "ingest");
-    let records =
-        Arc::new(ClusterRecords::new(cluster.clone(), store.clone(), holder.clone(), ttl));
+    let mut records = ClusterRecords::new(cluster.clone(), store.clone(), holder.clone(), ttl);
+    if let Some(disk) = disk.clone() {
+        let (node, zone) = (config.cluster.node.clone(), config.cluster.zone.clone());
+        records = records.replicating(MirrorCopy { disk, node, zone, ..MirrorCopy::default() });
+    }
+    let (records, data_dir) = (Arc::new(records), settings.data_dir.clone());
     let deps = Deps {
         log: log.clone(),
         blobs: Arc::new(store.clone()),
@@ -65,13 +70,18 @@ pub(crate) async fn start(
     };
     let replicator = Replicator::new(cluster.clone(), store.clone());
     work.spawn(Connections::start(replicator, connections, handle.clone(), shutdown.clone())?);
-    let sharing = shutdown.clone().run_until_cancelled_owned(sharing::run(records, handle.clone()));
+    let sharing =
+        shutdown.clone().run_until_cancelled_owned(sharing::run(records, handle.clone(), data_dir));
     work.spawn(async { sharing.await.unwrap_or_default() });
     super::purge::start_for_ingest(config, cluster, &holder, handle.clone());
     let stop = shutdown.clone();
     work.spawn(service.with_filters(plugins::filters(plugins)).run(stop));
     let http = if listens { format!("http://{}", config.ingest.listen) } else { String::new() };
-    let member = Member { id: holder, ..super::member(config, Role::Ingest, "ingest", http) };
+    let member = Member {
+        id: holder,
+        disk: disk.unwrap_or_default(),
+        ..super::member(config, Role::Ingest, "ingest", http)
+    };
     let drain = on_drain(cluster, &member.id, shutdown);
     work.spawn(stay_member(cluster.clone(), member, ttl, shutdown.clone()));
     Ok((handle, drain))
@@ -110,14 +120,22 @@ pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
     let Backends { cluster, store, .. } = connected;
     super::parser_crashes::share(&cluster);
     let plugins = plugins::start(&config, &store, &cluster, &[World::Filter]);
-    let history = super::history::routes(&config, &cluster, &plugins);
+    let disk = super::data_folder::disk_id(&config.cluster.data, "ingest");
+    let history = super::history::routes(&config, &cluster, &plugins, disk.clone());
     if !config.ingest.history_listen.is_empty() {
         let serving = super::history::listen(&config, history.clone()).await?;
         let serving = shutdown.clone().run_until_cancelled_owned(serving);
         work.spawn(async { serving.await.unwrap_or_default() });
     }
-    let (handle, drain) =
-        start(&config, true, (&cluster, &store, &plugins), &log, &mut work, &shutdown).await?;
+    let (handle, drain) = start(
+        &config,
+        (true, config.ingest.history.then_some(disk)),
+        (&cluster, &store, &plugins),
+        &log,
+        &mut work,
+        &shutdown,
+    )
+    .await?;
     let routes = webhook_routes(&config, handle);
     let _ = pushes.set(routes.merge(history)); // set only here
     while work.join_next().await.is_some() {}

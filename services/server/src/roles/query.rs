@@ -212,7 +212,7 @@ pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
         &telemetry,
         &cluster,
         &store,
-        (open, history::remote(&config)),
+        (open, history::remote(&config, &cluster)),
         &shutdown,
     )
     .await?;

@@ -117,7 +117,7 @@ async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> 
     }
     let (pushes, _) = roles::ingest::start(
         &config,
-        takes_pushes(&config),
+        (takes_pushes(&config), None),
         (cluster, store, &plugins),
         log,
         &mut work,

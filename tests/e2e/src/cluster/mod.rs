@@ -10,6 +10,7 @@ use crate::{
 };
 use anyhow::Context as _;
 use ax_changes::kafka::{KafkaConfig, KafkaLog};
+use ax_coordination::etcd::{EtcdConfig, EtcdStore};
 use ax_harness::{Etcd, Process, Proxy, S3, Spec, free_port};
 use ax_model::{Generation, ShardId};
 use ax_store::{Backend, S3Config, Secret, Store, StoreConfig};
@@ -202,6 +203,16 @@ impl Cluster {
         &self.etcd
     }
 
+    /// Connects to the cluster's records in etcd.
+    pub async fn records(&self) -> anyhow::Result<ax_cluster::Cluster> {
+        let endpoints = vec![self.etcd.endpoint().to_owned()];
+        let prefix =
+            self.settings.variables.iter().find(|(name, _)| *name == "AX_COORDINATION__PREFIX");
+        let namespace = prefix.map_or("/automatosx/", |(_, value)| value).to_owned();
+        let config = EtcdConfig { endpoints, namespace, ..EtcdConfig::default() };
+        Ok(ax_cluster::Cluster::new(std::sync::Arc::new(EtcdStore::connect(config).await?)))
+    }
+
     /// Restarts Kafka without the records from these positions onwards, as after a power failure
     /// before a flush.
     pub async fn lose_end_of_stream(&mut self, ends: &[u64]) -> anyhow::Result<()> {
@@ -318,7 +329,9 @@ impl Cluster {
             .log(self.log_of(name));
         if role == "query" {
             spec = spec.env("AX_QUERY__GRPC_LISTEN", format!("127.0.0.1:{}", free_port()?));
-            spec = spec.env("AX_QUERY__HISTORY_URLS", self.api("ingest")?.base());
+            let ingests = self.nodes.iter().filter(|(name, _)| name.starts_with("ingest"));
+            let urls = ingests.map(|(_, node)| format!("http://127.0.0.1:{}", node.port));
+            spec = spec.env("AX_QUERY__HISTORY_URLS", Vec::from_iter(urls).join(","));
         }
         for (variable, value) in &self.settings.variables {
             spec = spec.env(*variable, value);

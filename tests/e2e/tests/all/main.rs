@@ -25,6 +25,7 @@ mod lost_coordination;
 mod lost_end;
 mod lsp;
 mod manual;
+mod mirrors;
 mod monitors;
 mod navigation;
 mod operations;

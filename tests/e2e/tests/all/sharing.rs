@@ -26,17 +26,10 @@ async fn second_ingest_takes_its_share_and_staleness_is_reported() {
 
     cluster.start_anew("ingest-2", ax::binary().await.unwrap()).await.unwrap();
     let has_half_each = async || {
-        let num_mirrors = |name| {
-            let mirrors = fs::read_dir(cluster.data_of(name).join("ingest/mirrors"));
-            mirrors
-                .into_iter()
-                .flatten()
-                .flatten()
-                .filter(|it| it.path().join("packed-refs").exists())
-                .count()
-        };
-        let counts = ["ingest", "ingest-2"].map(num_mirrors);
-        ensure!(counts == [2, 2], "{counts:?}");
+        let copies = crate::mirrors::copies(&cluster).await?;
+        let counts = ["ingest", "ingest-2"]
+            .map(|node| copies.iter().filter(|copy| copy.is_owner && copy.node == node).count());
+        ensure!(counts == [2, 2], "{copies:?}");
         Ok(())
     };
     eventually(WITHIN, "each process has two repositories", has_half_each).await.unwrap();

@@ -16,10 +16,12 @@ mod idle_timeout;
 mod mirror;
 mod netrc;
 mod ssh;
+mod stamp;
 mod unpack;
 
 pub(super) use credentials::is_same_server;
 pub use mirror::Mirror;
+pub use stamp::MirrorStamp;
 
 pub use account::HostAccount;
 use std::{path::PathBuf, time::Duration};

@@ -31,7 +31,7 @@ use super::{
 };
 use crate::{SourceError, state::BranchAt};
 use ax_common::Backoff;
-use ax_model::{ContentHash, RepoName, without_secrets};
+use ax_model::{RepoName, without_secrets};
 use gix::ObjectId;
 use modules::{Module, graft, is_whole, modules};
 use std::{
@@ -138,9 +138,12 @@ impl Submodules {
 
     /// Returns the directory that holds all submodule data for a source.
     pub fn folder(data_dir: &Path, name: &RepoName, source: &str) -> PathBuf {
-        let source = without_secrets(source);
-        let hash = ContentHash::of(format!("{name}\0{source}").as_bytes()).to_string();
-        data_dir.join("submodules").join(&hash[..32])
+        Self::folder_of_mirror(data_dir, &Mirror::folder(data_dir, name, source))
+    }
+
+    /// Like [`Self::folder`], for the source of a mirror.
+    pub fn folder_of_mirror(data_dir: &Path, mirror: &Path) -> PathBuf {
+        data_dir.join("submodules").join(mirror.file_stem().unwrap_or_default())
     }
 
     fn joined(&self) -> PathBuf {

@@ -1,7 +1,12 @@
 //! Requests history from the ingest processes in `query.history_urls`.
 
-use super::{CONNECT_TIMEOUT, TIMEOUT, lacks, mutual_tls, token, unavailable};
+use super::{
+    CONNECT_TIMEOUT, TIMEOUT, lacks, mutual_tls,
+    routing::{UNREACHABLE, first_answer, rank},
+    token, unavailable,
+};
 use async_trait::async_trait;
+use ax_cluster::{Cluster, Member, MirrorCopy, Table};
 use ax_config::Config;
 use ax_model::{Code, CodedError};
 use ax_proto::search::{HistoryRequest, HistoryResponse};
@@ -12,15 +17,17 @@ use axum::{
     http::{StatusCode, header::HOST},
 };
 use bytes::Bytes;
-use futures::{StreamExt as _, stream::FuturesUnordered};
+use futures::future::join_all;
 use prost::Message as _;
 use reqwest::Url;
-use std::{net::SocketAddr, sync::Arc};
-
-const AWAY: &str = "ingest is unreachable at `query.history_urls`";
+use std::{
+    collections::HashMap,
+    net::SocketAddr,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
 
 /// Returns history backed by the ingest processes in `query.history_urls`, if there are any.
-pub fn remote(config: &Config) -> Option<Arc<dyn History>> {
+pub fn remote(config: &Config, cluster: &Cluster) -> Option<Arc<dyn History>> {
     let urls = Some(config.query.history_urls.clone()).filter(|urls| !urls.is_empty())?;
     let http = ax_outgoing::client(|builder| {
         builder.no_proxy().connect_timeout(CONNECT_TIMEOUT).timeout(TIMEOUT)
@@ -28,7 +35,15 @@ pub fn remote(config: &Config) -> Option<Arc<dyn History>> {
     .ok()?;
     // An unusable certificate is reported when the query node starts.
     let certificates = crate::roles::protection::peer_certificates(config).ok().flatten();
-    Some(Arc::new(Remote { urls, certificates, token: token(config).unwrap_or_default(), http }))
+    Some(Arc::new(Remote {
+        urls,
+        certificates,
+        token: token(config).unwrap_or_default(),
+        http,
+        copies: cluster.table(),
+        members: cluster.table(),
+        disks: Mutex::default(),
+    }))
 }
 
 struct Remote {
@@ -36,20 +51,33 @@ struct Remote {
     certificates: Option<PeerCertificates>,
     token: String,
     http: reqwest::Client,
+    copies: Table<MirrorCopy>,
+    members: Table<Member>,
+    /// The disk that last answered at each address.
+    disks: Mutex<HashMap<Url, String>>,
 }
 
 #[async_trait]
 impl History for Remote {
-    /// Queries all ingest processes, because any of them may have the mirror.
-    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
-        let of_url = async |url: &str| {
-            let url =
-                Url::parse(&format!("{}/history", url.trim_end_matches('/'))).map_err(lacks)?;
-            let addresses = resolve_urls(&url).await;
-            first_answer(addresses.into_iter().map(|at| self.ask_one(at, &url, &request))).await
-        };
-        let calls: Vec<_> = self.urls.iter().map(|url| of_url(url)).collect();
-        first_answer(calls).await
+    async fn ask(&self, mut request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
+        let copies = self.copies.of_repository(&request.repo);
+        request.mirror_version = copies.first().map_or(0, |copy| copy.version);
+        let urls = self
+            .urls
+            .iter()
+            .map(|url| Url::parse(&format!("{}/history", url.trim_end_matches('/'))));
+        let urls = urls.collect::<Result<Vec<_>, _>>().map_err(lacks)?;
+        let resolved = join_all(urls.iter().map(resolve_urls)).await;
+        self.disks()
+            .retain(|address, _| resolved.iter().any(|addresses| addresses.contains(address)));
+        let mut calls = Vec::new();
+        for (url, addresses) in urls.iter().zip(resolved) {
+            for address in addresses {
+                let rank = rank(self.disks().get(&address), &copies, &self.members.rows());
+                calls.push((rank, self.ask_one(address, url, &request)));
+            }
+        }
+        first_answer(request.part(), calls).await
     }
 }
 
@@ -71,26 +99,11 @@ async fn resolve_urls(url: &Url) -> Vec<Url> {
     found.into_iter().flatten().filter_map(at).collect()
 }
 
-/// Returns the first successful response. If all calls fail, prefers an error from a process that
-/// has the repository, and then from one that responded.
-async fn first_answer<F>(calls: impl IntoIterator<Item = F>) -> Result<HistoryResponse, CodedError>
-where
-    F: Future<Output = Result<HistoryResponse, CodedError>>,
-{
-    let (mut calls, mut why) = (FuturesUnordered::from_iter(calls), unavailable(AWAY));
-    while let Some(answer) = calls.next().await {
-        match answer {
-            Ok(answer) => return Ok(answer),
-            Err(fault) if fault.message != AWAY && why.code == Code::HistoryUnavailable => {
-                why = fault
-            }
-            Err(_) => {}
-        }
-    }
-    Err(why)
-}
-
 impl Remote {
+    fn disks(&self) -> MutexGuard<'_, HashMap<Url, String>> {
+        self.disks.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Sends the request for `url` to the resolved address `at`.
     async fn ask_one(
         &self,
@@ -99,12 +112,16 @@ impl Remote {
         request: &HistoryRequest,
     ) -> Result<HistoryResponse, CodedError> {
         let (status, body) =
-            self.post(at, url, request.encode_to_vec()).await.map_err(|error| {
+            self.post(at.clone(), url, request.encode_to_vec()).await.map_err(|error| {
                 tracing::info!(host = url.host_str(), ?error, "a history request to ingest failed");
-                unavailable(AWAY)
+                unavailable(UNREACHABLE)
             })?;
         match status {
-            StatusCode::OK => HistoryResponse::decode(body).map_err(unavailable),
+            StatusCode::OK => {
+                let response = HistoryResponse::decode(body).map_err(unavailable)?;
+                self.disks().insert(at, response.disk.clone());
+                Ok(response)
+            }
             StatusCode::GONE => Err(lacks(String::from_utf8_lossy(&body))),
             StatusCode::SERVICE_UNAVAILABLE => {
                 Err(unavailable(format!("{:.300}", String::from_utf8_lossy(&body))))
@@ -142,7 +159,7 @@ impl Remote {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::{future::ready, net::IpAddr};
+    use std::net::IpAddr;
 
     #[tokio::test]
     async fn host_name_is_expanded_to_addresses_except_for_https() {
@@ -154,13 +171,5 @@ mod tests {
         }
         let secure: Url = "https://localhost/history".parse().unwrap();
         assert_eq!(resolve_urls(&secure).await, [secure]);
-    }
-
-    #[tokio::test]
-    async fn first_answer_prefers_success_then_a_specific_error() {
-        let (away, lacking) = (|| ready(Err(unavailable(AWAY))), || ready(Err(lacks("no mirror"))));
-        assert!(first_answer([away(), lacking(), ready(Ok(Default::default()))]).await.is_ok());
-        let fault = first_answer([away(), lacking(), away()]).await.unwrap_err();
-        assert_eq!(fault.message, "no mirror");
     }
 }

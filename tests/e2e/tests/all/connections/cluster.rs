@@ -8,9 +8,8 @@ use super::{
     fails_with, says, webhook,
 };
 use ax_cluster::{Member, Membership, Role};
-use ax_coordination::etcd::{EtcdConfig, EtcdStore};
 use ax_e2e::{Cluster, cluster::Settings, probe::Probe};
-use std::{fs, sync::Arc};
+use std::fs;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn connections_outlive_their_ingest_and_coordination() {
@@ -32,18 +31,9 @@ async fn connections_outlive_their_ingest_and_coordination() {
     let front = &cluster.front().unwrap();
     let count = async |num| front.wait_for_count(WORD, num, WITHIN).await.unwrap();
 
-    let endpoints = vec![cluster.etcd().endpoint().to_owned()];
-    let etcd = EtcdStore::connect(EtcdConfig {
-        endpoints,
-        namespace: "/ax/".into(),
-        ..EtcdConfig::default()
-    })
-    .await
-    .unwrap();
     let older =
         Member { id: "older".into(), role: Role::Ingest.into(), level: 1, ..Member::default() };
-    let older =
-        Membership::join(&ax_cluster::Cluster::new(Arc::new(etcd)), older, WITHIN).await.unwrap();
+    let older = Membership::join(&cluster.records().await.unwrap(), older, WITHIN).await.unwrap();
     let config =
         fs::read_to_string(cluster.config_path()).unwrap() + &declared(github, "sync_seconds = 1");
     fs::write(cluster.config_path(), config).unwrap();

@@ -10,12 +10,10 @@ use super::{
 };
 use crate::support::{EVERGREEN, Rehearsal};
 use ax_cluster::{Assignment, Cluster, Published};
-use ax_coordination::etcd::{EtcdConfig, EtcdStore};
 use ax_e2e::cluster::Settings;
 use nix::sys::signal::Signal;
 use std::{
     path::{Path, PathBuf},
-    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -137,18 +135,8 @@ impl Rollout {
         let settings = Settings { variables, ..Settings::default() };
         let mut rehearsal = Rehearsal::start(name, settings).await.unwrap();
         rehearsal.cluster.start_anew("coordinator-2", program).await.unwrap();
-        let endpoints = vec![rehearsal.cluster.etcd().endpoint().to_owned()];
-        let etcd = EtcdStore::connect(EtcdConfig {
-            endpoints,
-            namespace: "/ax/".into(),
-            ..EtcdConfig::default()
-        });
-        Self {
-            rehearsal,
-            records: Cluster::new(Arc::new(etcd.await.unwrap())),
-            shards: Vec::new(),
-            lead: Vec::new(),
-        }
+        let records = rehearsal.cluster.records().await.unwrap();
+        Self { rehearsal, records, shards: Vec::new(), lead: Vec::new() }
     }
 
     /// Downgrading and upgrading in the same order makes each role run with the other release's

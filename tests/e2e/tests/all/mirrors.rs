@@ -1,0 +1,100 @@
+//! Standby mirrors keep history available, and outdated mirrors never answer.
+
+use anyhow::ensure;
+use ax_cluster::MirrorCopy;
+use ax_e2e::{Api, Cluster, GitRepo, ax, cluster::Settings};
+use ax_harness::eventually;
+use std::{fs, time::Duration};
+
+const WITHIN: Duration = Duration::from_secs(180);
+const TOKEN: &str = "the-admin-token-of-the-mirrors-test";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_current_mirrors_answer_through_crashes_and_a_force_push() {
+    let variables = vec![
+        ("AX_CLUSTER__ADMIN_TOKEN", TOKEN.to_owned()),
+        ("AX_INGEST__POLL_REMOTE_SECONDS", "1".to_owned()),
+    ];
+    let settings = Settings { variables, shards: 1, ..Settings::default() };
+    let mut cluster = Cluster::start("mirrors", settings).await.unwrap();
+    for name in ["ingest-2", "query-1"] {
+        cluster.start_anew(name, ax::binary().await.unwrap()).await.unwrap();
+    }
+    let api = &cluster.api("query-1").unwrap().with_token(TOKEN).unwrap();
+    let repo = GitRepo::init(cluster.repos().join("repo"), "repo").await.unwrap();
+    let (first, dropped) = (commit(&repo, "first").await, commit(&repo, "mistake").await);
+    for name in ["kept", "removed"] {
+        api.register(&format!("file://{}", repo.path().display()), name).await.unwrap();
+    }
+    api.wait_for_count("content:mistake", 2, WITHIN).await.unwrap();
+    let all = wait_for_standbys(&cluster, 2).await;
+    let node = |is_owner| {
+        all.iter()
+            .find(|copy| copy.name == "kept" && copy.is_owner == is_owner)
+            .unwrap()
+            .node
+            .as_str()
+    };
+    let (owner, standby) = (node(true), node(false));
+
+    assert_eq!(diff_status(api, &dropped).await, 200);
+    cluster.kill9(owner).unwrap();
+    assert_eq!(diff_status(api, &dropped).await, 200, "the standby answers at once");
+
+    api.remove("removed").await.unwrap();
+    repo.git(&["reset", "--hard", &first]).await.unwrap();
+    let second = commit(&repo, "second").await;
+    api.wait_for_count("content:second repo:kept", 1, WITHIN).await.unwrap();
+    assert_eq!(diff_status(api, &dropped).await, 404);
+
+    // Only the outdated mirror is left, and it cannot fetch.
+    let away = cluster.repos().join("away");
+    cluster.kill9(standby).unwrap();
+    fs::rename(repo.path(), &away).unwrap();
+    cluster.restart(owner).await.unwrap();
+    let (status, body) =
+        api.get("/api/v1/diff", &[("repo", "kept"), ("rev", &dropped)]).await.unwrap();
+    assert!(status == 503 && body.to_string().contains("current mirror"), "{body}");
+
+    fs::rename(away, repo.path()).unwrap();
+    cluster.restart(standby).await.unwrap();
+    wait_for_standbys(&cluster, 1).await;
+
+    cluster.kill9(standby).unwrap();
+    assert_eq!(diff_status(api, &dropped).await, 404);
+    cluster.kill9("etcd").unwrap();
+    assert_eq!(diff_status(api, &second).await, 200, "history does not need etcd");
+}
+
+async fn commit(repo: &GitRepo, text: &str) -> String {
+    repo.write("file", text).unwrap();
+    repo.commit(text).await.unwrap();
+    repo.git(&["rev-parse", "HEAD"]).await.unwrap().trim().to_owned()
+}
+
+async fn diff_status(api: &Api, commit: &str) -> u16 {
+    api.get("/api/v1/diff", &[("repo", "kept"), ("rev", commit)]).await.unwrap().0
+}
+
+/// Waits until both disks have a current mirror of each repository, and no other mirror.
+async fn wait_for_standbys(cluster: &Cluster, num_repos: usize) -> Vec<MirrorCopy> {
+    let are_current = async || {
+        let all = copies(cluster).await?;
+        let is_current = |pair: &[MirrorCopy]| {
+            pair[0].version == pair[1].version && pair[0].is_owner != pair[1].is_owner
+        };
+        ensure!(all.len() == 2 * num_repos && all.chunks(2).all(is_current), "{all:?}");
+        for name in ["ingest", "ingest-2"] {
+            ensure!(
+                fs::read_dir(cluster.data_of(name).join("ingest/mirrors"))?.count() == num_repos
+            );
+        }
+        Ok(all)
+    };
+    eventually(WITHIN, "every repository has a standby", are_current).await.unwrap()
+}
+
+pub async fn copies(cluster: &Cluster) -> anyhow::Result<Vec<MirrorCopy>> {
+    let records = cluster.records().await?;
+    Ok(records.list::<MirrorCopy>().await?.into_iter().map(|stored| stored.value).collect())
+}
