@@ -4,7 +4,7 @@
 //! stored before the checkpoint moves on, so a crash can repeat them but not lose them. An import,
 //! a rebuild and a re-emission move no branch, and therefore cause no events.
 //!
-//! A push that takes too long to check is stored in the checkpoint instead, and [`DeferredPushes`]
+//! A push that takes too long to check is stored in the checkpoint instead, and `DeferredPushes`
 //! checks it in the background, so that it does not delay the next push.
 
 mod catalogue;
