@@ -52,7 +52,10 @@ pub use limits::Limits;
 pub use matcher::{Matcher, MatcherSyntax};
 pub use mode::Mode;
 pub use output_options::{Count, OutputOptions, Select, Sort, Spanned};
-pub use owners::{CODEOWNERS_PATHS, CodeownersLocation, OwnerFilter, owner_rules, owners_of_paths};
+pub use owners::{
+    CODEOWNERS_PATHS, CodeownersLocation, OwnerFilter, omits_owner_rules, owner_rules,
+    owners_of_paths,
+};
 pub use parser::parse;
 pub use pattern::{Pattern, PatternSyntax};
 pub use property::PropertyFilter;

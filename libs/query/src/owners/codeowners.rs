@@ -16,7 +16,7 @@ use super::{
 };
 use std::collections::BTreeMap;
 
-/// Later rules in Gitea's syntax are ignored, because each rule needs a compiled regex.
+/// Maximum number of one owner's rules in Gitea's syntax, because each needs a compiled regex.
 const MAX_REGEX_RULES: usize = 1000;
 /// A line with a longer pattern is skipped, which bounds the cost of matching one rule.
 const MAX_PATTERN_BYTES: usize = 4096;
@@ -33,7 +33,8 @@ struct Section {
 ///
 /// Nodes exchange the result, so its format must stay compatible. Each section ends with an empty
 /// line. Every other line is `+` (owned) or `-` (not owned), followed by a glob for the whole path,
-/// or is `~` (owned if it matches) or `!` (owned unless it matches), followed by a regex.
+/// or is `~` (owned if it matches) or `!` (owned unless it matches), followed by a regex. A last
+/// line of `?`, which matches no path, means that further rules were omitted.
 pub fn owner_rules(path: &str, text: &str, owner: &str) -> String {
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
     let lines: Vec<&str> =
@@ -52,6 +53,11 @@ pub fn owner_rules(path: &str, text: &str, owner: &str) -> String {
         output.push('\n');
     }
     output
+}
+
+/// Checks whether the result of [`owner_rules`] lacks some of the owner's rules.
+pub fn omits_owner_rules(rules: &str) -> bool {
+    rules.ends_with("\n?\n\n")
 }
 
 impl Section {
@@ -88,10 +94,15 @@ pub(super) fn without_strategy(word: &str) -> &str {
 /// In Gitea, every rule that matches adds its owners.
 fn gitea_section(lines: &[&str], owner: &str) -> Section {
     let mut section = Section::default();
-    for (pattern, rest) in lines.iter().take(MAX_REGEX_RULES).filter_map(|line| split_pattern(line))
-    {
+    let mut num_rules = 0;
+    for (pattern, rest) in lines.iter().filter_map(|line| split_pattern(line)) {
         let words = rest.split('#').next().unwrap_or_default().split_whitespace();
         if includes(&Vec::from_iter(words.filter(|word| is_owner(word))), owner) {
+            num_rules += 1;
+            if num_rules > MAX_REGEX_RULES {
+                section.rules += "?\n";
+                break;
+            }
             let (sign, pattern) =
                 pattern.strip_prefix('!').map_or(('~', pattern), |rest| ('!', rest));
             // The file has its own level of escapes, so `\\.` stands for the regex `\.`.
@@ -195,5 +206,19 @@ fn gitlab_glob(pattern: &str) -> String {
     } else {
         // GitLab uses Ruby's `fnmatch`, where `**` crosses directories only before a slash.
         glob.strip_suffix("**").map(|start| format!("{start}*")).unwrap_or(glob)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn limit_on_regex_rules_applies_to_each_owner_and_is_reported() {
+        let text = "a @many\n".repeat(MAX_REGEX_RULES) + "b @late\n";
+        let rules = |owner| owner_rules(".gitea/CODEOWNERS", &text, owner);
+        assert_eq!(rules("@late"), "~^b$\n\n");
+        assert!(!omits_owner_rules(&rules("@many")));
+        assert!(omits_owner_rules(&rules(ANYONE)));
     }
 }

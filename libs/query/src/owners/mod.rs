@@ -8,7 +8,7 @@ mod locations;
 mod owned_paths;
 mod regex_rule;
 
-pub use codeowners::owner_rules;
+pub use codeowners::{omits_owner_rules, owner_rules};
 pub use locations::{CODEOWNERS_PATHS, CodeownersLocation};
 
 use crate::{Atom, Expr, PropertyFilter, Query, QueryError, QueryErrorKind, scanner::Scanner};

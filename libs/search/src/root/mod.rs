@@ -221,6 +221,9 @@ impl Root {
         }
         IndexState::new(self).add_stale_sources(&mut summary, Some(&resolved.query));
         let mut summary = IndexState::new(self).with_repository_gaps(summary, &resolved.query);
+        if resolved.owners.is_some() {
+            summary = self.with_all_gaps(summary); // The lookup of the owners can record gaps.
+        }
         resolved.restore_set_names(&mut summary);
         let elapsed = resolved.started.elapsed().as_micros();
         summary.elapsed_us = u64::try_from(elapsed).unwrap_or(u64::MAX);

@@ -13,7 +13,7 @@ use ax_model::{Code, CodedError, ShardId, VersionToken};
 use ax_proto::search::{
     NavigateRequest, OwnerQuestion, RepositoryOwners, ShardOwners, navigate_request::Question,
 };
-use ax_query::Query;
+use ax_query::{Query, omits_owner_rules};
 use bytes::Bytes;
 use futures::future::{BoxFuture, join_all};
 use prost::Message;
@@ -71,6 +71,12 @@ impl Root {
             let mut lists = Vec::new();
             for list in join_all(calls).await {
                 lists.push(list?);
+            }
+            for RepositoryOwners { repo, rules, .. } in lists.iter().flatten() {
+                if rules.iter().any(|entry| omits_owner_rules(&entry.rules)) {
+                    let reason = format!("{repo} has too many CODEOWNERS rules to apply them all");
+                    self.record_gap(repo, Code::LimitReached, reason);
+                }
             }
             Ok(rules_by_shard(&lists))
         })
