@@ -12,6 +12,7 @@ const FILES: &[&str] = &[
     "ax/cluster/v1/replication.proto",
     "ax/cluster/v1/snapshot.proto",
     "ax/cluster/v1/sources.proto",
+    "ax/cluster/v1/standby.proto",
     "ax/connections/v1/connections.proto",
     "ax/jobs/v1/jobs.proto",
     "ax/manifest/v1/manifest.proto",

@@ -77,6 +77,8 @@ codes! {
     SnapshotExists = "AX-B002", 409, "A snapshot with that name already exists.";
     RestoreRefused = "AX-B003", 409, "The snapshot cannot be restored to that destination.";
     PurgeIncomplete = "AX-B004", 503, "The purge stopped before all copies were erased.";
+    StandbyRefused = "AX-B005", 409, "A standby region does not allow this operation, or cannot follow that primary.";
+    StandbyBehind = "AX-B006", 503, "The standby region lacks the primary's recent changes.";
     GenerationRefused = "AX-G001", 409, "The generation does not exist, or does not allow this operation.";
     GenerationNotReady = "AX-G002", 409, "The generation cannot be served yet.";
     OlderRelease = "AX-G003", 409, "A process is still running an older release that does not support this operation.";
