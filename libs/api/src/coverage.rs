@@ -75,7 +75,7 @@ impl Coverage {
 
     /// Leaves out the gaps of an ingest outage, for a page that has the notice about stale sources.
     pub fn without_ingest_outage(mut self) -> Self {
-        self.gaps.retain(|gap| gap.code != Code::IngestDown.as_str());
+        self.gaps.retain(|gap| !stops_all_updates(&gap.code));
         self
     }
 
@@ -142,6 +142,11 @@ impl From<&Missing> for Gap {
     }
 }
 
+/// Checks whether the `code` of a stale source means that no repository is being updated.
+pub fn stops_all_updates(code: &str) -> bool {
+    [Code::IngestDown, Code::StandbyBehind].iter().any(|known| known.as_str() == code)
+}
+
 /// Returns the kind that a gap states, or else the kind that its error code implies.
 pub fn gap_kind(gap: &Missing) -> GapKind {
     let (GapKind::Unspecified, Some(code)) = (gap.kind(), Code::parse(&gap.code)) else {
@@ -154,6 +159,7 @@ pub fn gap_kind(gap: &Missing) -> GapKind {
         | Code::ShardStalled
         | Code::StoreRolledBack
         | Code::IngestDown
+        | Code::StandbyBehind
         | Code::LogRecreated
         | Code::LogTruncated
         | Code::ResultChanged => GapKind::OutOfDate,

@@ -1,7 +1,7 @@
 //! Finds the problems in a cluster status. `ax status` and the web UI show the same list.
 
-use crate::status::{ImportBody, RebuildBody, ShardStatusBody, StatusBody, UsageBody};
-use ax_common::{plural, time};
+use crate::status::{ImportBody, RebuildBody, ShardStatusBody, StandbyBody, StatusBody, UsageBody};
+use ax_common::{format_age, format_bytes, plural, time};
 use ax_model::Code;
 use std::collections::BTreeSet;
 
@@ -11,6 +11,9 @@ const MAX_LISTED: usize = 20;
 const WARN_AT_PERCENT: u64 = 75;
 /// The default etcd quota. Before version 3.6, etcd does not report its actual quota.
 const DEFAULT_QUOTA: u64 = 2 << 30;
+
+/// The lag at which a standby region reports that it is behind.
+pub const STANDBY_BEHIND_MS: i64 = 60_000;
 
 /// Returns one line for each problem that needs attention. Long lists of repositories are cut short.
 pub fn troubles(status: &StatusBody) -> Vec<String> {
@@ -35,6 +38,7 @@ pub fn troubles(status: &StatusBody) -> Vec<String> {
             time::format(at_ms)
         )
     }));
+    troubles.extend(status.standby.iter().flat_map(standby_problems));
     let failure = non_empty(&status.snapshot_failure);
     troubles.extend(failure.map(|why| format!("the last scheduled snapshot failed: {why}")));
     if let count @ 1.. = coordination.missing {
@@ -55,6 +59,39 @@ pub fn troubles(status: &StatusBody) -> Vec<String> {
         troubles.push(format!("{} in quarantine", plural(status.num_quarantined, "change")));
     }
     troubles
+}
+
+/// Describes a standby region in one line, whether or not it has a problem.
+pub fn describe_standby(standby: &StandbyBody) -> String {
+    let lag = standby.lag_ms.map_or_else(
+        || "waiting for its first copy".to_owned(),
+        |lag_ms| format!("{} behind the primary", format_age(lag_ms)),
+    );
+    let copying = match (standby.bytes_done, standby.bytes_total) {
+        (_, 0) => String::new(),
+        (done, total) => format!("; copied {} of {}", format_bytes(done), format_bytes(total)),
+    };
+    format!("read-only standby region, {lag}{copying}")
+}
+
+fn standby_problems(standby: &StandbyBody) -> Vec<String> {
+    let mut problems = Vec::new();
+    if standby.promoting {
+        problems.push("the promotion is not finished: run `ax promote` to complete it".to_owned());
+    } else if standby.lag_ms.is_none_or(|lag_ms| lag_ms > STANDBY_BEHIND_MS) {
+        let cause = match standby {
+            StandbyBody { failure, .. } if !failure.is_empty() => failure,
+            StandbyBody { bytes_total: 1.., .. } | StandbyBody { lag_ms: None, .. } => {
+                "a copy is running"
+            }
+            _ => {
+                "the primary's coordinators or ingest have stopped; if it is lost, run `ax promote`"
+            }
+        };
+        problems.push(format!("the standby region is behind: {cause}"));
+    }
+    problems.extend(non_empty(&standby.refusal).map(|why| format!("searches are refused: {why}")));
+    problems
 }
 
 /// Returns the problems that indexers have reported. A warning about several shards is listed once.
@@ -102,8 +139,10 @@ fn non_empty(text: &str) -> Option<String> {
 /// Reports roles that have no running process. The rest of the status would not reveal this,
 /// because it shows their last healthy state.
 fn missing_roles(status: &StatusBody) -> impl Iterator<Item = String> {
-    let running: BTreeSet<String> =
+    let mut running: BTreeSet<String> =
         status.members.iter().map(|member| member.role.clone()).collect();
+    // In a standby region, ingest joins only after the promotion.
+    running.extend(status.standby.as_ref().map(|_| "ingest".to_owned()));
     let needed = [
         ("coordinator", "shards are not reassigned when a process exits"),
         ("indexer", "new changes are not indexed"),

@@ -20,6 +20,8 @@ pub struct StatusBody {
     pub frozen_as_of_ms: Option<i64>,
     /// Error from the last scheduled snapshot. Empty if it did not fail.
     pub snapshot_failure: String,
+    /// The state of a standby region. Null if this cluster is a primary.
+    pub standby: Option<StandbyBody>,
     /// Id of the leading coordinator. Empty if unknown.
     pub leader: String,
     /// The members of the cluster.
@@ -75,6 +77,29 @@ pub struct CoordinationBody {
     pub restored: u64,
     /// Time of the last restore, in Unix milliseconds. Zero if there was none.
     pub restored_at_ms: i64,
+}
+
+/// How far a standby region is behind its primary.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(!default)]
+pub struct StandbyBody {
+    /// Age of the copy, in milliseconds. Null until the first copy is complete.
+    pub lag_ms: Option<i64>,
+    /// The primary's time up to which the index is copied, in Unix milliseconds.
+    pub index_as_of_ms: i64,
+    /// The primary's time up to which permissions and purges are applied, in Unix milliseconds.
+    pub permissions_as_of_ms: i64,
+    /// The reason why searches are refused. Empty if they are served.
+    pub refusal: String,
+    /// The reason why the last copy failed. Empty if it succeeded.
+    pub failure: String,
+    /// Bytes that the running copy has transferred.
+    pub bytes_done: u64,
+    /// Bytes that the running copy needs. Zero if none is running.
+    pub bytes_total: u64,
+    /// Whether a promotion has begun. The copying has then stopped.
+    pub promoting: bool,
 }
 
 /// The health of the object store as seen by this node.

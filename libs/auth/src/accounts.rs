@@ -154,6 +154,7 @@ impl Gate {
         caller: &Caller,
         name: &str,
     ) -> Result<(String, HeaderValue), CodedError> {
+        self.standby.check_writable()?;
         let (CodeHost { host, client, .. }, person) =
             (self.code_host(name)?, self.person_in_browser(caller).await?);
         let flow = Flow::new(format!("{}/{name}", person.id), "/account");
@@ -205,6 +206,8 @@ impl Gate {
 
     /// Syncs the permissions of accounts as they become due, until the future is dropped.
     pub async fn follow_accounts(self: Arc<Self>) {
+        // Refreshing a token in a standby region would invalidate the primary's copy of it.
+        self.standby.promoted().await;
         while !self.code_hosts.is_empty() {
             let turns = stream::iter(self.due()).map(|account| self.sync(Stored::clone(&account)));
             for fault in turns

@@ -47,7 +47,7 @@ pub use caller::{Caller, Credential};
 pub use oauth::Flow;
 pub use rate::Rates;
 
-use ax_cluster::{Cluster, Record, Stored, access::AccessWatch};
+use ax_cluster::{Cluster, Record, Stored, access::AccessWatch, standby::StandbyWatch};
 use ax_model::{Code, CodedError};
 use ax_search::cluster_view::ClusterView;
 use reqwest::{Certificate, Url};
@@ -71,6 +71,8 @@ pub struct Gate {
     code_hosts: BTreeMap<String, accounts::CodeHost>,
     /// Recently started background writes, so that a burst of requests causes only one write.
     begun: quick_cache::sync::Cache<blake3::Hash, ()>,
+    /// Whether this cluster is a standby region, whose permissions are a copy.
+    pub standby: StandbyWatch,
     /// The rate limiters.
     pub rates: rate::Rates,
     /// The audit log.
@@ -91,6 +93,7 @@ impl Gate {
         view: Option<&ClusterView>,
     ) -> Result<Arc<Self>, CodedError> {
         settings.check()?;
+        let standby = view.map(|view| view.standby.clone()).unwrap_or_default();
         let (access, view) = (&settings.access, view.filter(|_| admin_token.is_set()));
         if settings.is_required() && view.is_none() {
             return Err(config_error::bad(
@@ -132,6 +135,7 @@ impl Gate {
             url,
             admin_token,
             records,
+            standby,
         }))
     }
 

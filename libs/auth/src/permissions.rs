@@ -150,6 +150,11 @@ impl Gate {
     /// Returns an error if this node's permissions are so stale that it may have missed a
     /// revocation.
     pub fn check_fresh(&self) -> Result<(), CodedError> {
+        self.check_connected().and_then(|()| self.standby.check_fresh())
+    }
+
+    /// Returns an error if this node has lost contact with the coordination store for too long.
+    pub fn check_connected(&self) -> Result<(), CodedError> {
         let most = self.settings.access.max_age_seconds;
         let age = self.watch().and_then(|watch| watch.read().confirmed_at).map(|at| at.elapsed());
         let age = match &self.permissions.tables {

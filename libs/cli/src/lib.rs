@@ -30,6 +30,7 @@ mod obstacles;
 pub mod output;
 pub mod people;
 mod position;
+pub mod promote;
 pub mod purge;
 pub mod query_args;
 pub mod query_log;

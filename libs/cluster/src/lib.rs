@@ -22,6 +22,7 @@ pub mod monitors;
 mod record;
 mod record_table;
 pub mod replication;
+pub mod standby;
 mod submit;
 mod table;
 

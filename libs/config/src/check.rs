@@ -31,6 +31,10 @@ pub fn validate(config: &Config) -> Result<(), CodedError> {
     within("query_log.keep", config.query_log.keep.into(), 0, 1000)?;
     let scrub = config.query.scrub_bytes_per_second;
     within("query.scrub_bytes_per_second", scrub, 1 << 20, 16 << 30)?;
+    let interval = config.standby.interval_seconds;
+    within("standby.interval_seconds", interval, 1, 20)?;
+    // A copy can be two intervals old when everything works.
+    within("standby.max_age_seconds", config.standby.max_age_seconds, 4 * interval, 7 * 86_400)?;
     // Below a minute, clock skew relative to the store could cancel out the grace period.
     within("store.orphan_grace_seconds", config.store.orphan_grace_seconds, 60, 30 * 86_400)?;
     within("store.compression_level", config.store.compression_level.into(), 1, 19)?;

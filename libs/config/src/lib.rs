@@ -13,11 +13,13 @@ mod plugins;
 mod raw;
 mod secret_files;
 pub mod secrets;
+mod standby;
 mod value_checks;
 
 pub use cluster::ClusterConfig;
 pub use coordination::CoordinationConfig;
 pub use raw::{load, load_with_defaults, variables};
+pub use standby::StandbySection;
 
 use ax_auth::{AccessSection, AccessSettings, CodeHostSection, OidcSection, ProxySection};
 use ax_telemetry::TelemetryConfig;
@@ -63,6 +65,8 @@ pub struct Config {
     pub indexer: IndexerSection,
     /// The coordinator role, which assigns shards.
     pub coordinator: CoordinatorSection,
+    /// The standby region.
+    pub standby: StandbySection,
     /// The query role, which serves searches.
     pub query: QuerySection,
     /// The query log of a query node.

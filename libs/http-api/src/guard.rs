@@ -3,6 +3,7 @@
 
 use crate::{HttpError, HttpState, RequestId};
 use ax_access::Scope;
+use ax_api::endpoints::{DRAIN_MEMBER, SIGN_OUT, SUBMIT_JOB};
 use ax_auth::{AdminToken, AuditEntry, Audited, Caller, Credential, Gate, bearer_token};
 use ax_model::{Code, CodedError};
 use axum::{
@@ -133,6 +134,15 @@ fn is_reading(request: &Request) -> bool {
         || path.starts_with("/api/v1/x/")
 }
 
+/// Checks whether a standby region accepts a change, because it affects only a session or a
+/// process. The handler for jobs accepts only a promotion.
+fn is_allowed_in_standby(request: &Request) -> bool {
+    let pages = ["/account/login", "/account/end-login", "/account/sign-out"];
+    let mut allowed = [SIGN_OUT.path, DRAIN_MEMBER.path, SUBMIT_JOB.path].into_iter().chain(pages);
+    let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
+    allowed.any(|path| path == route)
+}
+
 /// Identifies the caller. Rejection is left to the route, because the web UI redirects to sign-in
 /// instead.
 pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) -> Response {
@@ -167,6 +177,10 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
     let has_tried = caller.is_ok()
         || has_token && request.uri().path() != "/api/v1/me"
         || caller.as_ref().is_err_and(|error| error.field != "authorization");
+    let is_shared_change = is_change && !is_allowed_in_standby(&request);
+    let caller = caller.and_then(|caller| {
+        if is_shared_change { gate.standby.check_writable().map(|()| caller) } else { Ok(caller) }
+    });
     if is_change && is_known {
         gate.audit.write(AuditEntry { outcome: "begun", ..entry.clone() }).await;
     }

@@ -28,6 +28,7 @@ pub(super) async fn metrics(State(state): State<HttpState>) -> impl IntoResponse
 }
 
 fn why_not_ready(state: &HttpState) -> Option<CodedError> {
-    let is_stale = || state.gate.check_fresh().err().filter(|_| state.gate.is_required());
+    // A standby region that is behind stays ready, or `ax promote` could not reach it.
+    let is_stale = || state.gate.check_connected().err().filter(|_| state.gate.is_required());
     state.readiness.why_not().or_else(is_stale)
 }

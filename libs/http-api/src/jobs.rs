@@ -1,4 +1,4 @@
-//! `/api/v1/jobs`: snapshot, generation and purge jobs, which the leading coordinator runs.
+//! `/api/v1/jobs`: the jobs that the leading coordinator runs, such as snapshots and purges.
 
 use crate::{
     CallerContext, HttpError, PathParams, coordination::require_cluster, path_params::path_param,
@@ -19,6 +19,10 @@ pub(super) async fn submit(
     let mut task: Task =
         parse_json_body(request, r#"{"create_snapshot": {"name": "monday"}}"#).await?;
     ax_snapshots::check_task(&task)?;
+    match task {
+        Task::Promote(_) => state.caller.require(Scope::Admin)?,
+        _ => state.gate.standby.check_writable()?,
+    }
     if let Task::Purge(purge) = &mut task {
         state.caller.require(Scope::Admin)?;
         *purge = ax_api::purge::normalize_purge(purge)?;

@@ -6,10 +6,13 @@ use crate::{
 };
 use ax_api::status::{
     CoordinationBody, HereBody, ImportBody, MemberBody, NodeBody, PublishedBody, QuarantinedBody,
-    RebuildBody, ShardStatusBody, StatusBody, StoreBody, UsageBody,
+    RebuildBody, ShardStatusBody, StandbyBody, StatusBody, StoreBody, UsageBody,
 };
-use ax_cluster::{ELECTION_KEY, SCHEDULED_JOB, role_name, shard_key};
-use ax_model::{Code, CodedError, Offset, ShardId};
+use ax_cluster::{
+    ELECTION_KEY, SCHEDULED_JOB, role_name, shard_key,
+    standby::{PROMOTING, StandbyWatch, copied_until_ms},
+};
+use ax_model::{Code, CodedError, Offset, ShardId, now_ms};
 use ax_search::{cluster_view::ClusterView, peers::Peers, root::Root};
 use ax_shard_cache::shards::Shards;
 use ax_store::Quarantined;
@@ -100,6 +103,7 @@ impl Status {
             generation: generation.0,
             frozen_as_of_ms: self.root.generations().frozen_as_of_ms(generation),
             snapshot_failure: self.snapshot_failure().unwrap_or_default(),
+            standby: self.cluster.as_ref().and_then(|view| standby_body(&view.standby)),
             leader: self.leader().await.unwrap_or_default(),
             members: self.members(),
             shards: (0..self.shards.len()).map(|shard| self.shard(ShardId(shard))).collect(),
@@ -258,6 +262,20 @@ fn coordination_body(cluster: Option<&ClusterView>) -> CoordinationBody {
         restored: kept.restored,
         restored_at_ms: kept.restored_at_ms,
     }
+}
+
+fn standby_body(watch: &StandbyWatch) -> Option<StandbyBody> {
+    let state = watch.state()?;
+    Some(StandbyBody {
+        lag_ms: copied_until_ms(&state).map(|at_ms| (now_ms() - at_ms).max(0)),
+        index_as_of_ms: state.index_as_of_ms,
+        permissions_as_of_ms: state.permissions_as_of_ms,
+        refusal: watch.check_fresh().err().map(|fault| fault.to_string()).unwrap_or_default(),
+        failure: state.failure,
+        bytes_done: state.bytes_done,
+        bytes_total: state.bytes_total,
+        promoting: state.number == PROMOTING,
+    })
 }
 
 fn rebuild_body(progress: ax_cluster::RebuildProgress) -> RebuildBody {

@@ -5,7 +5,7 @@ use crate::stale_sources::SourceFreshness;
 use ax_cluster::monitors::{Monitor, QueuedEvent, SavedSearch};
 use ax_cluster::{
     Assignment, Cluster, IngestProgress, KeptState, Member, Published, Registration, Table,
-    UsageWatch, jobs::Job,
+    UsageWatch, jobs::Job, standby::StandbyWatch,
 };
 use ax_model::Generation;
 use ax_proto::access::RepositorySet;
@@ -42,11 +42,13 @@ pub struct ClusterView {
     pub usage: Arc<UsageWatch>,
     /// Reasons why the index may lag behind the repositories.
     pub sources: Arc<SourceFreshness>,
+    /// Whether this cluster is a standby region.
+    pub standby: StandbyWatch,
 }
 
 impl ClusterView {
     /// Starts watching `cluster`. Must be called within a tokio runtime.
-    pub fn follow(cluster: &Cluster) -> Self {
+    pub fn follow(cluster: &Cluster, standby: StandbyWatch) -> Self {
         Self {
             cluster: cluster.clone(),
             jobs: cluster.table(),
@@ -62,6 +64,7 @@ impl ClusterView {
             kept: cluster.table(),
             usage: Arc::new(cluster.usage()),
             sources: Arc::default(),
+            standby,
         }
     }
 

@@ -5,7 +5,8 @@
 pub use crate::stale_sources::SourceFreshness;
 
 use crate::{cluster_view::ClusterView, stale_sources::stale};
-use ax_cluster::{IngestProgress, Role};
+use ax_api::health::STANDBY_BEHIND_MS;
+use ax_cluster::{IngestProgress, Role, standby::copied_until_ms};
 use ax_model::{Code, now_ms};
 use ax_proto::search::StaleSource;
 use std::{
@@ -25,12 +26,18 @@ pub async fn follow(view: ClusterView, grace: Duration) {
         let is_loaded = view.registrations.is_loaded() && view.progress.is_loaded();
         let (now, registrations) = (now_ms(), view.registrations.rows());
         let has_ingest = view.members.rows().values().any(|member| member.role() == Role::Ingest);
-        let is_down = view.members.is_loaded() && !has_ingest && !registrations.is_empty();
+        let standby = view.standby.state();
+        let needs_ingest = standby.is_none() && !registrations.is_empty();
+        let is_down = view.members.is_loaded() && !has_ingest && needs_ingest;
         without_ingest_since = is_down.then(|| without_ingest_since.unwrap_or(now));
         let mut sources = Vec::new();
         sources.extend(
             without_ingest_since.map(|at| stale(String::new(), Code::IngestDown.as_str(), at)),
         );
+        let copied_ms = standby.as_ref().and_then(copied_until_ms);
+        let behind_since = copied_ms.filter(|at| now - at > STANDBY_BEHIND_MS);
+        sources
+            .extend(behind_since.map(|at| stale(String::new(), Code::StandbyBehind.as_str(), at)));
         // Ingest cannot write its checkpoints without coordination.
         if let Some(lost_for) = view.members.lost_for().filter(|time| !time.is_zero()) {
             let code = Code::CoordinationUnavailable.as_str();

@@ -41,7 +41,7 @@ pub(crate) async fn copy(
         .filter(|is_new| *is_new)
         .count();
     if let Some(settings) = &snapshot.settings {
-        crate::settings::copy_components(from, settings, to).await?;
+        crate::settings::copy_components(from, &settings.components, to).await?;
     }
     crate::scip::copy(from, snapshot, to).await?;
     if !to.snapshots().create(snapshot).await? {

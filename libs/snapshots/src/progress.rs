@@ -35,6 +35,11 @@ impl Progress {
         self.total.store(total, Relaxed);
     }
 
+    /// Adds bytes to the total of the current step.
+    pub(crate) fn add_to_total(&self, num_bytes: u64) {
+        self.total.fetch_add(num_bytes, Relaxed);
+    }
+
     /// Adds completed bytes to the current step.
     pub fn advance(&self, num_bytes: u64) {
         self.done.fetch_add(num_bytes, Relaxed);
@@ -51,7 +56,7 @@ impl Progress {
     where
         F: Future<Output = Result<T, CodedError>>,
     {
-        self.total.fetch_add(snapshot.stored_bytes(), Relaxed);
+        self.add_to_total(snapshot.stored_bytes());
         let mut all: Vec<_> =
             snapshot.segments().map(|(of, entry)| (of.shard, entry.clone())).collect();
         all.sort_by_key(|(_, entry)| Reverse(entry.stored_bytes()));

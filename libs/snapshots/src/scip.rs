@@ -73,7 +73,7 @@ pub(crate) async fn delete_unpinned(store: &Store, uploads: &[Upload]) -> Result
 }
 
 /// Copies the missing parts, and returns the uploads that are complete in `to`.
-async fn copy_intact<'a>(
+pub(crate) async fn copy_intact<'a>(
     from: &Store,
     uploads: &'a [Upload],
     to: &Store,

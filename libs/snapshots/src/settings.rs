@@ -41,11 +41,7 @@ pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, CodedError> 
             connections_with_token.push(name.clone());
         }
     }
-    // A component is stored before the catalogue that references it, so listing them after reading
-    // the catalogue finds them all.
-    let mut components = store.component_digests().await?;
-    let named = String::from_utf8_lossy(&catalogue);
-    components.retain(|digest| named.contains(digest));
+    let components = referenced_components(store, &catalogue).await?;
     let mut records = SaveRecords { store, settings: SnapshotSettings::default() };
     visit_snapshot_fields(&mut records).await?;
     Ok(SnapshotSettings {
@@ -60,14 +56,37 @@ pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, CodedError> 
     })
 }
 
+/// Returns the digests of the components that a catalogue references. A component is stored before
+/// such a catalogue, so listing them after reading the catalogue finds them all.
+async fn referenced_components(store: &Store, catalogue: &[u8]) -> Result<Vec<String>, CodedError> {
+    let mut components = store.component_digests().await?;
+    let named = String::from_utf8_lossy(catalogue);
+    components.retain(|digest| named.contains(digest));
+    Ok(components)
+}
+
+/// Copies the plugin catalogues that `to` lacks, with their components.
+pub(crate) async fn follow_plugins(from: &Store, to: &Store) -> Result<(), CodedError> {
+    let (newest, copied) = (from.newest_catalogue().await?, to.newest_catalogue().await?);
+    // A process that has read a catalogue only looks for the next number.
+    let first = if copied == 0 { newest.max(1) } else { copied + 1 };
+    for number in first..=newest {
+        let catalogue =
+            from.catalogue(number).await?.ok_or_else(|| lost("the plugin catalogue"))?;
+        copy_components(from, &referenced_components(from, &catalogue).await?, to).await?;
+        to.create_catalogue(number, catalogue).await?;
+    }
+    Ok(())
+}
+
 /// Copies the plugin components that are missing from `to`.
 pub(crate) async fn copy_components(
     from: &Store,
-    settings: &SnapshotSettings,
+    digests: &[String],
     to: &Store,
 ) -> Result<(), CodedError> {
     let present = to.component_digests().await?;
-    for digest in settings.components.iter().filter(|digest| !present.contains(digest)) {
+    for digest in digests.iter().filter(|digest| !present.contains(digest)) {
         to.put_component(digest, read_component(from, digest).await?).await?;
     }
     Ok(())

@@ -3,7 +3,7 @@
 //! Each shard contributes one manifest. A key belongs to exactly one shard, so every file is
 //! captured as it was at that moment.
 
-use crate::errors::exists;
+use crate::{errors::exists, restore_points};
 use ax_cluster::{Generations, Registration, Shape, replication::read_all};
 use ax_common::time;
 use ax_model::{Code, CodedError, Generation, Manifest, now_ms};
@@ -35,7 +35,32 @@ pub async fn at_time(store: &Store, at_ms: i64) -> Result<Snapshot, CodedError> 
             format!("{} is in the future", time::format(at_ms)),
         ));
     }
-    gather(store, Some(at_ms)).await
+    match gather(store, Some(at_ms)).await {
+        Err(fault) if fault.code == Code::UnknownSnapshot => {
+            Err(match suggest_times(store, at_ms).await {
+                Ok(Some(times)) => CodedError { hint: format!("{}; {times}", fault.hint), ..fault },
+                Ok(None) | Err(_) => fault, // the refusal is valid without a suggestion
+            })
+        }
+        gathered => gathered,
+    }
+}
+
+/// Names the nearest times before and after `at_ms` that a restore accepts.
+async fn suggest_times(store: &Store, at_ms: i64) -> Result<Option<String>, CodedError> {
+    let Some(shape) = read_shape(store).await? else { return Ok(None) };
+    let generations = Generations::read(store, shape.shards).await?;
+    let sharding = generations.served_at(at_ms).unwrap_or_else(|| generations.served());
+    let mut times = Vec::new();
+    for near_ms in restore_points::nearest(store, sharding, at_ms).await?.into_iter().flatten() {
+        // Another generation may have been served then, and a purge may have erased a segment.
+        if let Ok(state) = gather(store, Some(near_ms)).await
+            && crate::copy::is_whole(store, &state).await?
+        {
+            times.push(near_ms);
+        }
+    }
+    Ok(restore_points::describe(&times))
 }
 
 /// Takes a snapshot, unless `job` has already taken it.
@@ -164,15 +189,7 @@ async fn load_manifest(shard: ShardStore, at_ms: Option<i64>) -> Result<Manifest
         return Ok(shard.head().await?.ok_or_else(lacking)?.manifest.clone());
     };
     match shard.manifest_at(at_ms).await {
-        Err(StoreError::Collected { .. }) => Err(match shard.last_archived_before(at_ms).await? {
-            Some(before_ms) => not_retained_error(at_ms).hint(format!(
-                "shard {} has no restore point at that time, usually because a large import was \
-                 running; its last restore point before that is {}",
-                shard.shard(),
-                time::format(before_ms)
-            )),
-            None => not_retained_error(at_ms),
-        }),
+        Err(StoreError::Collected { .. }) => Err(not_retained_error(at_ms)),
         found => found?.ok_or_else(|| not_retained_error(at_ms)),
     }
 }
@@ -192,7 +209,7 @@ pub(crate) fn not_retained_error(at_ms: i64) -> CodedError {
         format!("no index data is available for {}", time::format(at_ms)),
     )
     .hint(
-        "the time is before the cluster was created, is older than `store.retention_seconds`, or \
-         its data was purged; run `ax snapshot list` to look for a snapshot",
+        "a large import was running, the data was purged, or the time is before the cluster was \
+         created or older than `store.retention_seconds`; `ax snapshot list` shows the snapshots",
     )
 }

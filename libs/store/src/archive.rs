@@ -50,14 +50,38 @@ impl ShardStore {
         Err(StoreError::Collected { shard: self.shard(), version, boundary })
     }
 
-    /// Returns the latest archived time before `at_ms`, in Unix milliseconds. If `at_ms` is during
-    /// a large import, this is the last time before that import that can be restored.
-    pub async fn last_archived_before(&self, at_ms: i64) -> Result<Option<i64>, StoreError> {
+    /// Returns the latest time up to `at_ms` for which [`Self::manifest_at`] finds a manifest.
+    pub async fn last_restore_point(&self, at_ms: i64) -> Result<Option<i64>, StoreError> {
+        if self.is_restore_point(at_ms).await? {
+            return Ok(Some(at_ms));
+        }
         let Some(id) = self.archives().await?.into_iter().rfind(|id| id.from_ms <= at_ms) else {
             return Ok(None);
         };
         let ends = self.read_archive(id).await?.into_iter().map(|(_, until_ms)| until_ms);
         Ok(ends.filter(|until_ms| *until_ms <= at_ms).max().map(|until_ms| until_ms - 1))
+    }
+
+    /// Returns the earliest time from `at_ms` on for which [`Self::manifest_at`] finds a manifest.
+    pub async fn next_restore_point(&self, at_ms: i64) -> Result<Option<i64>, StoreError> {
+        if self.is_restore_point(at_ms).await? {
+            return Ok(Some(at_ms));
+        }
+        for id in self.archives().await?.into_iter().filter(|id| id.until_ms > at_ms) {
+            let starts = self.read_archive(id).await?.into_iter().map(|(it, _)| it.created_at_ms);
+            if let Some(next_ms) = starts.filter(|start_ms| *start_ms > at_ms).min() {
+                return Ok(Some(next_ms));
+            }
+        }
+        let oldest = self.boundary().await?.max(ManifestVersion(1));
+        Ok(self.read_sound_link(oldest).await?.map(|link| link.manifest.created_at_ms))
+    }
+
+    async fn is_restore_point(&self, at_ms: i64) -> Result<bool, StoreError> {
+        match self.manifest_at(at_ms).await {
+            Err(StoreError::Collected { .. }) => Ok(false),
+            found => Ok(found?.is_some()),
+        }
     }
 
     /// Binary-searches the chain. A corrupt manifest only causes an error if it could be the one

@@ -29,6 +29,7 @@ mod scip;
 mod segments;
 mod shard;
 mod snapshots;
+mod standby;
 mod store;
 mod usage;
 

@@ -424,7 +424,7 @@ impl ShardStore {
         }
     }
 
-    fn fenced_by(&self, link: &Link) -> StoreError {
+    pub(crate) fn fenced_by(&self, link: &Link) -> StoreError {
         let Manifest { shard, version, epoch, ref writer, .. } = link.manifest;
         StoreError::Fenced { shard, version, epoch, writer: writer.clone() }
     }

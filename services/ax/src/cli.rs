@@ -20,6 +20,7 @@ use ax_cli::{
     login::WhoamiArgs,
     monitors::MonitorsArgs,
     people::PeopleArgs,
+    promote::PromoteArgs,
     purge::PurgeArgs,
     refs::RefsArgs,
     replay::ReplayArgs,
@@ -117,6 +118,8 @@ pub enum Command {
     Snapshot(SnapshotArgs),
     /// Restore a snapshot or a point in time, in the running cluster or into another store.
     Restore(RestoreCommand),
+    /// Make a standby region the primary. This cannot be undone. See docs/guides/standby.md.
+    Promote(PromoteArgs),
     /// Erase a leaked secret from the whole cluster. Exit status: 0 complete, 1 copies remain, 2 error. See docs/guides/purge.md.
     Purge(PurgeArgs),
     /// Reindex without downtime, for example to add shards: build a new generation and switch to

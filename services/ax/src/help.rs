@@ -22,7 +22,17 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ),
     (
         "For operators, to maintain a cluster",
-        &["status", "snapshot", "restore", "generation", "shards", "replay", "drain", "quorum"],
+        &[
+            "status",
+            "snapshot",
+            "restore",
+            "promote",
+            "generation",
+            "shards",
+            "replay",
+            "drain",
+            "quorum",
+        ],
     ),
     ("For operators, to test a cluster", &["perf", "drill", "shadow"]),
     ("For everyone", &["tutorial", "docs", "explain", "completions", "man", "version"]),

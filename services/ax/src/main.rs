@@ -42,6 +42,7 @@ fn main() -> ExitCode {
         Command::Status(args) => ax_cli::run(ax_cli::status::run(args)),
         Command::Shards(args) => ax_cli::run(ax_cli::shards::run(args)),
         Command::Snapshot(args) => ax_cli::run_or_fail(ax_server_cli::snapshot::run(args)),
+        Command::Promote(args) => ax_cli::run_or_fail(ax_cli::promote::run(args)),
         Command::Purge(args) => ax_cli::run_or_fail(ax_cli::purge::run(args)),
         Command::Restore(args) => ax_cli::run_or_fail(ax_server_cli::restore::run(args)),
         Command::Generation(args) => ax_cli::run_or_fail(ax_cli::generation::run(args)),

@@ -44,7 +44,7 @@ impl Jobs {
                 ..GenerationEntry::default()
             })
         };
-        let Sharding { generation, shards, .. } = self.update(add).await?;
+        let Sharding { generation, shards, .. } = self.update_generations(add).await?;
         let shards = ax_common::plural(shards, "shard");
         Ok(outcome(generation.0, &format!("is being built with {shards}")))
     }
@@ -58,12 +58,12 @@ impl Jobs {
         if !switch.force && all.served().generation != to {
             self.check_ready(&all, all.servable(to)?).await?;
         }
-        self.update(|all| all.switch(to, now_ms())).await?;
+        self.update_generations(|all| all.switch(to, now_ms())).await?;
         Ok(outcome(to.0, "is now being served"))
     }
 
     pub(crate) async fn resume_generation(&self, generation: u32) -> Result<Outcome, CodedError> {
-        self.update(|all| {
+        self.update_generations(|all| {
             all.set_state(Generation(generation), &[State::Frozen], State::Following, now_ms())
         })
         .await?;
@@ -72,8 +72,10 @@ impl Jobs {
 
     pub(crate) async fn drop_generation(&self, generation: u32) -> Result<Outcome, CodedError> {
         let alive = [State::Following, State::Restoring, State::Frozen];
-        self.update(|all| all.set_state(Generation(generation), &alive, State::Dropped, now_ms()))
-            .await?;
+        self.update_generations(|all| {
+            all.set_state(Generation(generation), &alive, State::Dropped, now_ms())
+        })
+        .await?;
         Ok(outcome(
             generation,
             "was dropped; its segments will be deleted once the retention period has passed and \
@@ -94,7 +96,7 @@ impl Jobs {
         Ok(folder)
     }
 
-    async fn update<T>(
+    pub(crate) async fn update_generations<T>(
         &self,
         change: impl Fn(&mut Generations) -> Result<T, CodedError>,
     ) -> Result<T, CodedError> {

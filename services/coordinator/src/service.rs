@@ -8,6 +8,7 @@ use crate::{
     collect, compact,
     jobs::Jobs,
     reconcile, schedule,
+    standby::{self, Follower, StandbyConfig},
 };
 use ax_cluster::{
     Cluster, ClusterError, ELECTION_KEY, GenerationWatch, Generations, Member, Membership,
@@ -52,6 +53,7 @@ pub struct Coordinator {
     sweeps: Option<BlobSweeps>,
     backups: Backups,
     generations: GenerationWatch,
+    standby: StandbyConfig,
 }
 
 impl Coordinator {
@@ -63,7 +65,13 @@ impl Coordinator {
             Generations::first(config.partitions),
         );
         let backups = Backups { store: store.clone(), scratch: std::env::temp_dir() };
-        Self { cluster, store, config, member, sweeps: None, backups, generations }
+        let standby = StandbyConfig::default();
+        Self { cluster, store, config, member, sweeps: None, backups, generations, standby }
+    }
+
+    /// Makes the leader write the feed for a standby region, or follow a primary.
+    pub fn with_standby(self, standby: StandbyConfig) -> Self {
+        Self { standby, ..self }
     }
 
     /// Sets the scratch directory used to verify snapshots.
@@ -92,6 +100,7 @@ impl Coordinator {
         metrics::gauge!("ax_coordinator_leading").set(0.0);
         metrics::gauge!("ax_coordinator_records_missing").set(0.0); // the next leader recounts
         metrics::gauge!("ax_coordinator_snapshot_failing").set(0.0);
+        metrics::gauge!("ax_coordinator_standby_lag_seconds").set(0.0);
         tokio::select! {
             result = self.campaign(&shutdown) => result,
             () = compact::run(&**self.cluster.store(), self.config.history) => Ok(()),
@@ -141,6 +150,7 @@ impl Coordinator {
             partitions: self.config.partitions,
             guard: leadership.guard(),
             open_log: self.sweeps.as_ref().map(|sweeps| sweeps.open.clone()),
+            standby: Follower::new(&self.standby),
         };
         let generations = || self.generations.clone();
         let result = tokio::select! {
@@ -148,7 +158,7 @@ impl Coordinator {
                 tracing::warn!(term, "lost leadership");
                 Ok(())
             }
-            result = self.assign_generations(&leadership) => result,
+            result = Box::pin(self.lead_region(&jobs, &leadership)) => result,
             () = collect::run(&self.store, &self.config, generations()) => Ok(()),
             () = Box::pin(jobs.run()) => Ok(()),
             () = schedule::run(&jobs, self.config.collect_every) => Ok(()),
@@ -162,6 +172,22 @@ impl Coordinator {
         metrics::gauge!("ax_coordinator_records_missing").set(0.0);
         metrics::gauge!("ax_coordinator_indexers").set(f64::NAN); // NaN hides the gauge
         result
+    }
+
+    /// Follows the primary while this cluster is a standby, and then does a primary's work.
+    async fn lead_region(
+        &self,
+        jobs: &Jobs,
+        leadership: &Leadership,
+    ) -> Result<(), CoordinatorError> {
+        if let Some(follower) = &jobs.standby {
+            follower.run(jobs).await;
+        }
+        let StandbyConfig { publishes, interval, .. } = self.standby;
+        tokio::select! {
+            result = self.assign_generations(leadership) => result,
+            () = standby::publish(jobs, interval), if publishes => Ok(()),
+        }
     }
 
     async fn sweep_blobs(&self) {

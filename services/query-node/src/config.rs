@@ -81,6 +81,8 @@ pub struct QueryConfig {
     pub stale_after: Duration,
     /// How long ingest may be down or failing before responses report it. `None` if the node runs without ingest.
     pub ingest_grace: Option<Duration>,
+    /// The maximum age of a standby region's permissions. `None` if the cluster follows no primary.
+    pub standby_max_age: Option<Duration>,
     /// How long a shard that is not placed on this node stays open after its last request.
     pub idle: Duration,
     /// Request limits.
@@ -148,6 +150,7 @@ impl QueryConfig {
             poll: Duration::from_secs(5),
             stale_after: Duration::from_secs(15),
             ingest_grace: None,
+            standby_max_age: None,
             idle: Duration::from_secs(600),
             limits: RequestLimits::default(),
             max_searches: cores * 2,

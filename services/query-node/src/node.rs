@@ -10,6 +10,7 @@ use crate::{
     serving::Shared,
 };
 use ax_auth::Gate;
+use ax_cluster::standby::StandbyWatch;
 use ax_http_api::{Shutdown, Timeouts, readiness::Readiness, serve, storage::StorageMeter};
 use ax_model::{Code, CodedError, Generation};
 use ax_navigation::scip::ScipIndex;
@@ -150,7 +151,11 @@ impl QueryNode {
         let (cluster, certificates) = (deps.cluster.clone(), deps.certificates.clone());
         let (generations, leaving) =
             (generations::watch(&config, &deps).await, CancellationToken::new());
-        let view = cluster.as_ref().map(ClusterView::follow);
+        let mut view = None;
+        if let Some(cluster) = &cluster {
+            let standby = StandbyWatch::follow(cluster, deps.store.clone(), config.standby_max_age);
+            view = Some(ClusterView::follow(cluster, standby.await));
+        }
         if let Some((view, grace)) = view.clone().zip(config.ingest_grace) {
             background.spawn(ax_search::source_freshness::follow(view, grace).boxed());
         }
@@ -179,9 +184,11 @@ impl QueryNode {
         if let Some((view, settings)) = view.zip(config.monitors.clone()) {
             let courier =
                 crate::courier::NodeCourier::new(servings.clone(), gate.clone(), settings);
-            background.spawn(
-                ax_monitors::deliver_events(view.cluster, view.monitor_queue, courier).boxed(),
-            );
+            let deliveries = async move {
+                view.standby.promoted().await; // until then, the primary sends these events
+                ax_monitors::deliver_events(view.cluster, view.monitor_queue, courier).await;
+            };
+            background.spawn(deliveries.boxed());
         }
         let mut node = Self {
             servings: servings.clone(),

@@ -8,6 +8,7 @@ pub use ax_api::health::troubles;
 use crate::ServerArgs;
 use ax_api::{
     endpoints::GET_STATUS,
+    health::describe_standby,
     status::{MemberBody, QuarantinedBody, ShardStatusBody, StatusBody},
     storage::StorageBody,
 };
@@ -87,7 +88,8 @@ fn print_all(status: &StatusBody) {
     for trouble in troubles(status) {
         line(paint(styles.warn, &visible(&trouble)));
     }
-    for note in [usage(status), symbol_update(status)].into_iter().flatten() {
+    let standby = status.standby.as_ref().map(describe_standby);
+    for note in [standby, usage(status), symbol_update(status)].into_iter().flatten() {
         line(note);
         line("");
     }

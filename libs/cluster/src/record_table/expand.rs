@@ -5,7 +5,8 @@ macro_rules! records {
     ($(
         $record:ident: $prefix:literal $(in $scope:ident)?, |$value:pat_param| $id:expr,
         backup: $backup:ident $(($($backup_args:tt)+))?,
-        snapshot: $snapshot:ident $(($($snapshot_args:tt)+))?;
+        snapshot: $snapshot:ident $(($($snapshot_args:tt)+))?,
+        standby: $standby:ident $(($resolve:ident))?;
     )+) => {
         $(
             impl HasTableRow for $record {}
@@ -38,6 +39,10 @@ macro_rules! records {
             $(snapshot!(visitor, $record, $snapshot $(, $($snapshot_args)+)?);)+
             Ok(())
         }
+
+        /// The `standby` column.
+        pub(crate) static COPY_RULES: &[Option<CopyRule>] =
+            &[$(copy_rule!($record, $backup, $standby $(, $resolve)?)),+];
 
         #[cfg(test)]
         const PREFIXES: &[&str] = &[$($prefix),+];
@@ -92,4 +97,18 @@ macro_rules! snapshot {
     };
 }
 
-pub(super) use {backup, backup_task, records, snapshot};
+macro_rules! copy_rule {
+    (@plain $record:ident, none) => { CopyRule::unnumbered::<$record>() };
+    (@plain $record:ident, $backup:ident) => { CopyRule::numbered::<$record>() };
+    ($record:ident, $backup:ident, none) => { None };
+    ($record:ident, $backup:ident, copy) => { Some(copy_rule!(@plain $record, $backup)) };
+    ($record:ident, $backup:ident, merge $(, $resolve:ident)?) => {
+        Some(CopyRule {
+            is_merged: true,
+            $(resolve: $resolve,)?
+            ..copy_rule!(@plain $record, $backup)
+        })
+    };
+}
+
+pub(super) use {backup, backup_task, copy_rule, records, snapshot};

@@ -52,7 +52,9 @@ impl Root {
             path: if gap.path.is_empty() { path.clone() } else { gap.path },
             ..gap
         };
-        let result = self.inner.history.as_ref().ok_or_else(disabled)?.ask(request).await;
+        let history = self.inner.history.as_ref().ok_or_else(disabled)?;
+        let result =
+            if self.standby().is_some() { Err(no_mirrors()) } else { history.ask(request).await };
         let result = if self.visibility.is_for_models {
             result.and_then(without_excluded_files)
         } else {
@@ -131,6 +133,11 @@ impl Root {
         }
         Ok(Resolution::Commit(commits.pop().ok_or_else(outdated_ingest)?.id))
     }
+}
+
+fn no_mirrors() -> CodedError {
+    CodedError::new(Code::HistoryUnavailable, "a standby region has no git mirrors")
+        .hint("use the primary region")
 }
 
 /// Lists the gaps that the parts of a response report.

@@ -47,7 +47,7 @@ use crate::{
         sets::Sets,
     },
 };
-use ax_cluster::{GenerationWatch, Generations};
+use ax_cluster::{GenerationWatch, Generations, standby::StandbyWatch};
 use ax_model::{Code, CodedError, ShardId, Sharding};
 use ax_plugins::Plugins;
 use ax_proto::search::{LeafRequest, Missing, SearchRequest, SearchResponse, Summary};
@@ -328,6 +328,7 @@ impl Root {
         deadline: Instant,
         call: impl Fn(Arc<dyn Leaves>, Peer) -> BoxFuture<'static, Result<T, LeafError>>,
     ) -> Result<T, CodedError> {
+        self.check_standby()?;
         let peers = &*self.inner.peers;
         let hedge = || self.inner.times.lock().delay(self.inner.hedge);
         let (nodes, ends_with_fallback) = (peers.candidates(shard), peers.is_last_resort(shard));
@@ -342,6 +343,22 @@ impl Root {
                 Err(CodedError::new(Code::QueryDeadline, message))
             }
         }
+    }
+
+    /// Returns the watch of a standby region, or `None` if this cluster is a primary.
+    fn standby(&self) -> Option<&StandbyWatch> {
+        self.cluster().map(|view| &view.standby).filter(|standby| standby.is_standby())
+    }
+
+    /// Fails if this is a standby region that must not serve its index.
+    fn check_standby(&self) -> Result<(), CodedError> {
+        let Some(standby) = self.standby() else { return Ok(()) };
+        // A standby begins with an empty generation, which this node may not have left yet.
+        let (all, own) = (self.generations(), self.sharding().generation);
+        if all.entry(own).is_none_or(|entry| entry.restored_as_of_ms == 0) {
+            return Err(StandbyWatch::no_copy());
+        }
+        standby.check_fresh()
     }
 
     /// Returns the client for `peer`, wrapped in permission checks. The local leaf is called

@@ -1,7 +1,7 @@
 //! What the collector leaves (I10), what can be restored of that (I11), and that the rest goes.
 
-use crate::support::{Bucket, create, delete, run};
-use ax_model::Code;
+use crate::support::{Bucket, create, delete, keep_one, publish_to, run};
+use ax_model::{Code, Generation, ShardId};
 use ax_snapshots::{at_time, named};
 use ax_store::{
     Pins,
@@ -132,5 +132,25 @@ async fn check_import_leaves_a_gap(num_bytes: usize) {
     }
     let refused = at_time(&bucket.store, 35_000).await.unwrap_err();
     assert_eq!(refused.code, Code::UnknownSnapshot);
-    assert!(format!("{refused:?}").contains("1970-01-01T00:00:19Z"), "{refused:?}");
+    assert!(refused.hint.ends_with("00:00:19Z and 1970-01-01T00:00:40Z"), "{refused:?}");
+}
+
+#[tokio::test]
+async fn suggested_times_avoid_the_overlapping_gaps_of_all_shards() {
+    let bucket = Bucket::with_shards(2).await;
+    for (shard, from_ms, until_ms) in [(0, 20_500, 40_000), (1, 35_000, 60_500)] {
+        let shard = bucket.store.shard(Generation::FIRST, ShardId(shard));
+        publish_to(&shard, from_ms, "x", true).await;
+        publish_to(&shard, from_ms + 1, "still has the provisional segment", false).await;
+        publish_to(&shard, until_ms, "complete", false).await;
+        publish_to(&shard, 90_000, "later", false).await;
+        shard.collect(&keep_one(3_600_000), &Pins::default(), 100_000).await.unwrap();
+    }
+    for at_ms in [25_000, 55_000] {
+        let refused = at_time(&bucket.store, at_ms).await.unwrap_err();
+        assert!(refused.hint.ends_with("00:00:20Z and 1970-01-01T00:01:01Z"), "{refused:?}");
+    }
+    for at_ms in [20_000, 61_000] {
+        at_time(&bucket.store, at_ms).await.unwrap();
+    }
 }

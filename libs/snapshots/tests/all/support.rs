@@ -28,13 +28,19 @@ impl Bucket {
         Self { faults: Arc::new(FaultStore::new(objects.clone())), objects, store }
     }
 
-    /// That of a cluster which began at the time 1.
+    /// Returns the store of a cluster with one shard.
     pub async fn formed() -> Self {
-        let bucket = Self::empty();
-        write_to(&bucket.store, "shape", &Shape { id: "c".into(), generation: 1, shards: 1 })
-            .await
-            .unwrap();
-        bucket.shard().take_over(Epoch(7), "writer", 1).await.unwrap();
+        Self::with_shards(1).await
+    }
+
+    /// Returns the store of a cluster that began at the time 1.
+    pub async fn with_shards(shards: u32) -> Self {
+        let (bucket, shape) = (Self::empty(), Shape { id: "c".into(), generation: 1, shards });
+        write_to(&bucket.store, "shape", &shape).await.unwrap();
+        for shard in (0..shards).map(|shard| bucket.store.shard(Generation::FIRST, ShardId(shard)))
+        {
+            shard.take_over(Epoch(7), "writer", 1).await.unwrap();
+        }
         bucket
     }
 
@@ -44,41 +50,17 @@ impl Bucket {
 
     /// Publishes a new segment beside the last one; those before are as merged away.
     pub async fn publish(&self, at_ms: i64) -> Manifest {
-        self.publish_text(at_ms, at_ms.to_string(), false).await
+        publish_to(&self.shard(), at_ms, &at_ms.to_string(), false).await
     }
 
     /// Publishes the only kind of version that is not archived.
     pub async fn publish_import_step(&self, at_ms: i64, num_bytes: usize) -> Manifest {
-        self.publish_text(at_ms, "x".repeat(num_bytes), true).await
-    }
-
-    async fn publish_text(&self, at_ms: i64, text: String, is_provisional: bool) -> Manifest {
-        let (shard, file) = (self.shard(), tempfile::NamedTempFile::new().unwrap());
-        std::fs::write(&file, &text).unwrap();
-        let empty =
-            SegmentEntry::new(segment_id(Epoch(7), uuid::Uuid::new_v4()), Default::default());
-        let entry = SegmentEntry {
-            num_bytes: text.len() as u64,
-            checksum: ContentHash::of(text.as_bytes()),
-            is_provisional,
-            ..empty
-        };
-        let head = shard.head().await.unwrap().unwrap();
-        let mut next = head.next(at_ms);
-        next.segments = next.segments.pop().into_iter().collect();
-        next.segments.push(shard.put_segment(file.path(), &entry).await.unwrap());
-        shard.publish(&head, next).await.unwrap().manifest.clone()
+        publish_to(&self.shard(), at_ms, &"x".repeat(num_bytes), true).await
     }
 
     /// Keeps one link.
     pub fn collector(&self, retention_ms: u64) -> Collector {
-        let policy = CollectPolicy {
-            keep_last: 1,
-            keep_for: Duration::ZERO,
-            retention: Duration::from_millis(retention_ms),
-            ..Default::default()
-        };
-        Collector::new(self.faulty().shard(Generation::FIRST, ShardId(0)), policy)
+        Collector::new(self.faulty().shard(Generation::FIRST, ShardId(0)), keep_one(retention_ms))
     }
 
     pub async fn collect(&self, retention_ms: u64, now_ms: i64) {
@@ -116,6 +98,35 @@ impl Bucket {
     fn faulty(&self) -> Store {
         Store::over(self.faults.clone(), RetryPolicy::without_waits(2))
     }
+}
+
+/// Publishes a segment after the last one. The earlier ones are replaced, as in a merge.
+pub async fn publish_to(
+    shard: &ShardStore,
+    at_ms: i64,
+    text: &str,
+    is_provisional: bool,
+) -> Manifest {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, text).unwrap();
+    let empty = SegmentEntry::new(segment_id(Epoch(7), uuid::Uuid::new_v4()), Default::default());
+    let entry = SegmentEntry {
+        num_bytes: text.len() as u64,
+        checksum: ContentHash::of(text.as_bytes()),
+        is_provisional,
+        ..empty
+    };
+    let head = shard.head().await.unwrap().unwrap();
+    let mut next = head.next(at_ms);
+    next.segments = next.segments.pop().into_iter().collect();
+    next.segments.push(shard.put_segment(file.path(), &entry).await.unwrap());
+    shard.publish(&head, next).await.unwrap().manifest.clone()
+}
+
+/// Returns a policy that retains one manifest.
+pub fn keep_one(retention_ms: u64) -> CollectPolicy {
+    let retention = Duration::from_millis(retention_ms);
+    CollectPolicy { keep_last: 1, keep_for: Duration::ZERO, retention, ..Default::default() }
 }
 
 /// Runs a task as the job of this number, which is also its time in seconds.

@@ -124,7 +124,7 @@ impl Store {
     }
 
     /// Reads the payload of one version, or returns `None` if it does not exist.
-    async fn read_record_version(
+    pub async fn read_record_version(
         &self,
         kind: &str,
         id: RecordId,

@@ -11,7 +11,7 @@ use crate::{
     page,
 };
 use ax_api::{
-    health::troubles,
+    health::{describe_standby, troubles},
     status::{MemberBody, QuarantinedBody, ShardStatusBody, StatusBody},
 };
 use ax_http_api::HttpState;
@@ -36,6 +36,9 @@ fn render(status: &StatusBody) -> Markup {
     html! {
         (heading("Cluster status", &Markup::default()))
         (problems(&troubles(status)))
+        @if let Some(standby) = &status.standby {
+            p class="box" { "This cluster is a " (describe_standby(standby)) "." }
+        }
         (totals(status))
         @if !status.members.is_empty() {
             section class="box" {

@@ -8,7 +8,7 @@
 
 mod purge;
 
-use crate::OpenLog;
+use crate::{OpenLog, standby::Follower};
 use ax_cluster::{
     Cluster, ClusterError, Generations, Published, Registration, SCHEDULED_JOB, Shape,
     jobs::{Failure, Job, Outcome, job::Task},
@@ -36,8 +36,10 @@ pub(crate) struct Jobs {
     pub partitions: u32,
     /// Blocks all job writes once another coordinator is leader.
     pub guard: Guard,
-    /// Opens the change stream, which only purges need.
+    /// Opens the change stream, which only purges and promotions need.
     pub open_log: Option<OpenLog>,
+    /// Set if this cluster is configured as a standby region.
+    pub standby: Option<Follower>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -135,7 +137,12 @@ impl Jobs {
                 .hint("try again"));
         }
         self.cluster().require_level(job.task.as_ref()).await?;
+        let is_promotion = matches!(job.task, Some(Task::Promote(_)));
+        if let Some(standby) = self.standby.as_ref().filter(|_| !is_promotion) {
+            standby.check_promoted().await?;
+        }
         match &job.task {
+            Some(Task::Promote(_)) => Box::pin(self.promote(progress)).await,
             Some(Task::StartGeneration(start)) => self.start_generation(start, &job.id).await,
             Some(Task::SwitchGeneration(switch)) => self.switch_generation(switch).await,
             Some(Task::ResumeGeneration(named)) => self.resume_generation(named.generation).await,
@@ -186,7 +193,7 @@ fn job_queue(job: &Job) -> Queue {
             | Task::ResumeGeneration(_)
             | Task::DropGeneration(_),
         ) => Queue::Generations,
-        Some(Task::Restore(_)) => Queue::Restores,
+        Some(Task::Restore(_) | Task::Promote(_)) => Queue::Restores,
         _ => Queue::Snapshots,
     }
 }

@@ -24,7 +24,8 @@ pub fn coordinator(
     partitions: u32,
     member: Member,
     open: OpenLog,
-) -> Coordinator {
+) -> Result<Coordinator, CodedError> {
+    let standby = super::standby::coordinator_settings(config)?;
     let scratch = config.cluster.data.join("verify");
     let _ = std::fs::remove_dir_all(&scratch); // leftovers from a killed process
     tokio::spawn(
@@ -37,9 +38,10 @@ pub fn coordinator(
         })
         .boxed(),
     );
-    Coordinator::new(cluster, store, settings(config, partitions), member)
+    Ok(Coordinator::new(cluster, store, settings(config, partitions), member)
         .sweeping_blobs(Duration::from_secs(config.coordinator.collect_blobs_seconds), open)
         .with_scratch(scratch)
+        .with_standby(standby))
 }
 
 /// Returns a callback that counts failures, and logs a failure only if its code differs from the
@@ -90,7 +92,7 @@ async fn coordinate(started: Started, own: OwnMember) -> Result<(), CodedError> 
             async move { backends::changes(&config, shards).await.map_err(|e| e.to_string()) };
         Box::pin(log)
     });
-    coordinator(&config, (cluster, store), shards, member, open)
+    coordinator(&config, (cluster, store), shards, member, open)?
         .run(shutdown)
         .await
         .map_err(|error| CodedError::new(Code::CoordinationUnavailable, error.to_string()))?;

@@ -118,6 +118,10 @@ pub(crate) async fn run(started: Started) -> Result<(), CodedError> {
     let opened = starting.finish(starting.connect_with_changes(&config)).await?;
     let Some((connected, log)) = opened else { return Ok(()) };
     let Backends { cluster, store, .. } = connected;
+    let standby = super::standby::watch(&config, &cluster, &store).await;
+    if !super::standby::wait_for_promotion(&standby, &shutdown).await {
+        return Ok(());
+    }
     super::parser_crashes::share(&cluster);
     let plugins = plugins::start(&config, &store, &cluster, &[World::Filter]);
     let disk = super::data_folder::disk_id(&config.cluster.data, "ingest");

@@ -24,6 +24,7 @@ pub mod query;
 pub mod quorum;
 mod shape_cache;
 pub mod shutdown;
+pub(crate) mod standby;
 pub mod startup;
 
 pub use backends::other_stores;

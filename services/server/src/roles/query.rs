@@ -81,6 +81,7 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, CodedError> {
         max_bytes_per_second: section.scrub_bytes_per_second,
     };
     settings.ingest_grace = Some(Duration::from_secs(section.ingest_grace_seconds));
+    settings.standby_max_age = config.standby.max_age();
     settings.keep_alive.idle = Duration::from_secs(section.keep_alive_seconds);
     settings.drain = Duration::from_millis(section.drain_ms);
     settings.placement.replicas = section.replicas as usize;

@@ -102,7 +102,7 @@ async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> 
     let samples = if args.demo { demo::prepare(&config.cluster.data)? } else { Vec::new() };
     args.repos.extend(samples.iter().cloned());
     let mut work = JoinSet::new();
-    start_coordinator(&config, &shared, &mut work, &shutdown);
+    start_coordinator(&config, &shared, &mut work, &shutdown)?;
     roles::parser_crashes::share(&shared.cluster);
     let plugins = roles::plugins::start(&config, &shared.store, &shared.cluster, &World::ALL);
     start_indexer(&config, &shared, &plugins, &mut work, &shutdown);
@@ -115,16 +115,11 @@ async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> 
             shutdown.clone(),
         ));
     }
-    let (pushes, _) = roles::ingest::start(
-        &config,
-        (takes_pushes(&config), None),
-        (cluster, store, &plugins),
-        log,
-        &mut work,
-        &shutdown,
-    )
-    .await?;
-    register(cluster, store, &args.repos).await?;
+    let standby = roles::standby::watch(&config, cluster, store).await;
+    let is_standby = standby.is_standby();
+    if !is_standby {
+        start_ingest(&config, (&shared, &plugins), &args.repos, &mut work, &shutdown).await?;
+    }
     let query = roles::query::start_local(
         &config,
         &telemetry,
@@ -134,19 +129,37 @@ async fn serve(started: Started, mut args: ServeArgs) -> Result<(), CodedError> 
         &shutdown,
     )
     .await?;
-    take_pushes(&config, pushes, &mut work, &shutdown).await?;
     // The samples may be queued behind other repositories, which can take much longer.
-    if args.demo && args.repos == samples {
+    if args.demo && args.repos == samples && !is_standby {
         shutdown.run_until_cancelled(demo::wait_until_indexed(cluster, &query, &samples)).await;
     }
     let program = std::env::args_os().next().unwrap_or_else(|| "ax".into());
     eprintln!("{}", banner::text(&config, &program.to_string_lossy()));
     let shown = tokio::spawn(progress::show(shared.cluster.clone(), shutdown.clone()));
+    if is_standby && roles::standby::wait_for_promotion(&standby, &shutdown).await {
+        start_ingest(&config, (&shared, &plugins), &args.repos, &mut work, &shutdown).await?;
+    }
     shutdown.cancelled().await;
     query.shutdown().await;
     while work.join_next().await.is_some() {}
     shown.abort();
     Ok(())
+}
+
+/// Starts ingest, and registers the `--repo` arguments.
+async fn start_ingest(
+    config: &Config,
+    (shared, plugins): (&SharedBackends, &Plugins),
+    repos: &[String],
+    work: &mut JoinSet<()>,
+    shutdown: &CancellationToken,
+) -> Result<(), CodedError> {
+    let SharedBackends { cluster, store, log, .. } = shared;
+    let (listens, backends) = (takes_pushes(config), (cluster, store, plugins));
+    let (pushes, _) =
+        roles::ingest::start(config, (listens, None), backends, log, work, shutdown).await?;
+    register(cluster, store, repos).await?;
+    take_pushes(config, pushes, work, shutdown).await
 }
 
 /// Checks whether the server listens on `ingest.listen`, which it needs only for webhooks.
@@ -196,7 +209,7 @@ fn start_coordinator(
     shared: &SharedBackends,
     work: &mut JoinSet<()>,
     shutdown: &CancellationToken,
-) {
+) -> Result<(), CodedError> {
     let member = roles::member(config, Role::Coordinator, "coordinator", String::new());
     let (cluster, store) = (shared.cluster.clone(), shared.store.clone());
     let log = shared.log.clone();
@@ -208,13 +221,14 @@ fn start_coordinator(
         shared.shape.shards,
         member,
         open,
-    );
+    )?;
     let shutdown = shutdown.clone();
     work.spawn(async move {
         if let Err(error) = coordinator.run(shutdown).await {
             tracing::error!(%error, "the coordinator failed");
         }
     });
+    Ok(())
 }
 
 fn start_indexer(

@@ -45,6 +45,7 @@ mod scip;
 mod serve;
 mod sharing;
 mod sources;
+mod standby;
 mod starts;
 mod status;
 mod store_damage;

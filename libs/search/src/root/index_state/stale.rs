@@ -1,6 +1,7 @@
 //! Reports which of the searched repositories are out of date, and since when.
 
 use crate::root::index_state::IndexState;
+use ax_api::coverage::{shard_gap, stops_all_updates};
 use ax_common::time;
 use ax_model::Code;
 use ax_proto::search::{StaleSource, Summary};
@@ -12,22 +13,23 @@ const MAX_LISTED: usize = 10;
 impl IndexState<'_> {
     /// Adds the stale sources that the caller may read and that the query can match.
     ///
-    /// The response is marked as partial only if no ingest is running. One repository among thousands that fails to update must not change the
-    /// exit status of every search, or fire the alert for partial responses.
+    /// The response is marked as partial only if no repository is being updated. One among
+    /// thousands that fails to update must not change the exit status of every search, or fire the
+    /// alert for partial responses.
     pub(crate) fn add_stale_sources(&self, summary: &mut Summary, query: Option<&Query>) {
         summary.stale = self
             .stale_sources(|name| query.is_none_or(|query| query.expr.may_match_repository(name)));
-        let Some(down) =
-            summary.stale.iter().find(|source| source.code == Code::IngestDown.as_str())
-        else {
+        let Some(down) = summary.stale.iter().find(|source| stops_all_updates(&source.code)) else {
             return;
         };
-        let reason =
-            format!("no ingest process has been running since {}", time::format(down.since_ms));
+        let since = time::format(down.since_ms);
+        let (code, reason) = if down.code == Code::StandbyBehind.as_str() {
+            (Code::StandbyBehind, format!("this standby region lacks the changes since {since}"))
+        } else {
+            (Code::IngestDown, format!("no ingest process has been running since {since}"))
+        };
         let shards = summary.shards.iter().map(|answer| answer.shard);
-        summary.missing.extend(
-            shards.map(|shard| ax_api::coverage::shard_gap(shard, Code::IngestDown, &reason)),
-        );
+        summary.missing.extend(shards.map(|shard| shard_gap(shard, code, &reason)));
         summary.missing.sort_by_key(|missing| missing.shard);
         summary.partial = true;
     }
@@ -56,8 +58,11 @@ pub fn describe_stale(sources: &[StaleSource]) -> Option<String> {
     let StaleSource { repo, code, since_ms } = sources.first()?;
     let since = time::format(*since_ms);
     if repo.is_empty() {
-        let is_down = code == Code::IngestDown.as_str();
-        let cause = if is_down { "no ingest is running" } else { "coordination is unavailable" };
+        let cause = match Code::parse(code) {
+            Some(Code::IngestDown) => "no ingest is running",
+            Some(Code::StandbyBehind) => "this standby region is behind",
+            _ => "coordination is unavailable",
+        };
         return Some(format!("Pushes since {since} may be missing, because {cause} ({code})."));
     }
     let code = if code.is_empty() { String::new() } else { format!(" ({code})") };

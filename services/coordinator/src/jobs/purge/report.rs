@@ -8,9 +8,10 @@ use std::collections::BTreeSet;
 pub(super) const MAX_LISTED: usize = 100;
 
 /// Locations that a purge cannot check. `docs/guides/purge.md` explains each entry.
-const OUT_OF_REACH: [&str; 6] = [
+const OUT_OF_REACH: [&str; 7] = [
     "The code host, its forks, and clones that people have made.",
     "Copies of snapshots in other stores.",
+    "A standby region, until it has caught up. It then erases its own copies.",
     "Old object versions, unfinished uploads and backups of the bucket.",
     "Backups, mirrors and tiered storage of the Kafka topic, and brokers that are down.",
     "Disks of processes that are not running. Each is cleaned when its process restarts.",

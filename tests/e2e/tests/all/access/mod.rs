@@ -4,6 +4,7 @@ mod canary;
 mod cluster;
 mod limits;
 mod standalone;
+mod standby;
 
 use ax_e2e::Api;
 use std::time::Duration;

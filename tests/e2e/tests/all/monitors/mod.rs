@@ -3,6 +3,7 @@
 mod cluster;
 mod permissions;
 mod standalone;
+mod standby;
 
 use anyhow::Context;
 use ax_e2e::{Api, GitRepo};

@@ -3,6 +3,7 @@
 mod cluster;
 mod scan;
 mod standalone;
+mod standby;
 
 use ax_e2e::{Api, GitRepo};
 use serde_json::Value;
