@@ -12,7 +12,8 @@ builds=${CARGO_TARGET_DIR:-$root/target}
 ax=${AX_BIN:-$({ find "$builds" -maxdepth 2 -name ax -type f -printf '%T@ %p\n' 2>/dev/null || true; } | sort -rn | sed -n '1s/^[^ ]* //p')}
 # What to render: the defaults, every example, and everything switched on in both modes.
 cases=("" "$chart/examples/trial.yaml" "$chart/examples/cluster.yaml" "$here/values/standalone.yaml" "$here/values/cluster.yaml"
-  "$chart/examples/quorum.yaml" "$chart/examples/proxy.yaml" "$here/values/edge.yaml")
+  "$chart/examples/quorum.yaml" "$chart/examples/proxy.yaml" "$here/values/edge.yaml"
+  "$chart/examples/cluster.yaml,$chart/examples/standby.yaml")
 # Custom resources, for which Kubernetes has no schema.
 foreign=ServiceMonitor,PrometheusRule,ScaledObject,HTTPRoute,BackendTLSPolicy
 work=$(mktemp -d)

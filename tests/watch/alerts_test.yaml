@@ -376,6 +376,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="AxSnapshotFailing",namespace="b"}', value: 1}
 
+  - name: one standby region catches up after a large copy, and another loses its primary
+    interval: 1m
+    input_series:
+      - {series: 'ax_coordinator_standby_lag_seconds{namespace="a"}', values: '15x6 75+60x3'}
+      - {series: 'ax_coordinator_standby_lag_seconds{namespace="b"}', values: '15+60x10'}
+    promql_expr_test:
+      - expr: 'count by (alertname, namespace) (ALERTS{alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="AxRegionBehind",namespace="b"}', value: 1}
+
   - name: a monitor's event waits for over an hour, and a history cannot be indexed
     interval: 1m
     input_series:

@@ -236,6 +236,15 @@ groups:
           summary: Taking or copying the scheduled snapshot has been failing for 30 minutes
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxSnapshotFailing.md
 
+      # This pages, because the standby soon refuses searches, and the cause may be the loss of the primary.
+      - alert: AxRegionBehind
+        expr: max by (namespace) (ax_coordinator_standby_lag_seconds) > 60
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: The standby region is {{ $value | humanizeDuration }} behind its primary
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxRegionBehind.md
+
       - alert: AxCertificateEnds
         expr: ax_certificate_expires_seconds - time() < 2 * 86400
         labels: {severity: page}

@@ -199,6 +199,7 @@ DASHBOARDS: dict[str, dict[str, list[Panel]]] = {
             }, limit=1.5 * 2**30, about="etcd rejects writes at its quota (2 GiB by default)"),
             Panel("etcd timeouts", PER_SECOND, {"calls": rate("ax_coordination_etcd_timeouts_total")}),
             Panel("Leader", NUMBER, {"{{instance}}": gauge("ax_coordinator_leading", "instance")}),
+            Panel("Lag of a standby region", SECONDS, {"lag": gauge("ax_coordinator_standby_lag_seconds")}),
         ],
     },
 }

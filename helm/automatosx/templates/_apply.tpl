@@ -12,6 +12,11 @@
 {{- end }}
 {{- end }}
 
+{{/* Non-empty in a standby region, which copies its repositories and monitors, and rejects changes. */}}
+{{- define "automatosx.isStandby" -}}
+{{- dig "standby" "follow" "" .Values.config }}
+{{- end }}
+
 {{/* A job that runs `ax COMMAND apply`. Takes a dict with `root`, `component`, `command`, and the `volume` with the file. */}}
 {{- define "automatosx.applyJob" -}}
 {{- $job := index .root.Values (printf "%sJob" .component) }}

@@ -1,7 +1,7 @@
 {{- $name := printf "%s-monitors" (include "automatosx.fullname" .) }}
 {{- $before := lookup "v1" "Secret" .Release.Namespace $name }}
 {{- $removes := contains "[[monitors]]" (dig "data" "monitors.toml" "" ($before | default dict) | b64dec) }}
-{{- if or .Values.monitors .Values.monitorsJob.always $removes }}
+{{- if and (not (include "automatosx.isStandby" .)) (or .Values.monitors .Values.monitorsJob.always $removes) }}
 {{- /* A Secret, because the URL of a webhook often contains a token. */}}
 apiVersion: v1
 kind: Secret

@@ -1,7 +1,7 @@
 {{- $name := printf "%s-repositories" (include "automatosx.fullname" .) }}
 {{- $before := lookup "v1" "ConfigMap" .Release.Namespace $name }}
 {{- $removes := contains "[[repositories]]" (dig "data" "repositories.toml" "" ($before | default dict)) }}
-{{- if or .Values.repositories .Values.repositoriesJob.always $removes }}
+{{- if and (not (include "automatosx.isStandby" .)) (or .Values.repositories .Values.repositoriesJob.always $removes) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

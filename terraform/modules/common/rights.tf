@@ -29,8 +29,8 @@ locals {
       delete  = ["manifests", "probe", "repairs", "segments"]
     }
     coordinator = {
-      # Manifests, segments and SCIP uploads for a restore.
-      create  = ["archive", "boundary", "eras", "manifests", "probe", "records", "scip", "segments", "snapshots"]
+      # Manifests, segments and SCIP uploads for a restore. A standby region also copies plugins.
+      create  = ["archive", "boundary", "eras", "manifests", "plugins", "probe", "records", "scip", "segments", "snapshots"]
       replace = []
       delete  = ["archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "quarantine", "records", "repairs", "scip", "segments", "snapshots"]
     }
