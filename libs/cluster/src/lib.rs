@@ -22,6 +22,7 @@ pub mod monitors;
 mod record;
 mod record_table;
 pub mod replication;
+mod selection;
 pub mod standby;
 mod submit;
 mod table;
@@ -39,6 +40,7 @@ pub use membership::Membership;
 
 pub use record::{ELECTION_KEY, Record, SCHEDULED_JOB, role_name, shard_key};
 pub use record_table::{SnapshotField, SnapshotVisitor, visit_snapshot_fields};
+pub use selection::selection_hash;
 pub use table::{Row, Rows, Table};
 
 pub use ax_coordination::UsageWatch;

@@ -142,6 +142,15 @@ pub(super) fn is_in_history(
     Ok(find(repo, heads, WALK_TIME, |id, _| id == commit)?.is_some())
 }
 
+/// Checks whether `commit` is tagged, or is an ancestor of a tagged commit.
+pub(super) fn is_in_history_of_tag(
+    repo: &Repository,
+    commit: ObjectId,
+) -> Result<bool, CodedError> {
+    let tagged = tips(repo, &["refs/tags/"])?;
+    Ok(tagged.contains_key(&commit) || is_in_history(repo, tagged.into_keys().collect(), commit)?)
+}
+
 /// Returns a reachable commit that has `blob` at `path`. The path matters, because filters and
 /// purges match on paths.
 pub(super) fn commit_with_blob(

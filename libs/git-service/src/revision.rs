@@ -105,7 +105,7 @@ impl Reader<'_> {
         Ok(Ok(commit))
     }
 
-    /// Finds the commit whose ID starts with `hex`, in the history of the indexed branches.
+    /// Finds the commit whose ID starts with `hex`, in the history of the indexed branches or of a tag.
     fn expand(&self, hex: &str) -> Result<Option<ObjectId>, CodedError> {
         let hash = self.repo.object_hash();
         let padded = self.object_id(&format!("{hex:0<width$}", width = hash.len_in_hex()));
@@ -124,9 +124,9 @@ impl Reader<'_> {
         let (heads, mut found): (HashSet<_>, _) = (heads.filter(is_commit).collect(), None);
         for id in candidates.into_iter().filter(is_commit) {
             self.graph.check_deadline()?;
-            if reachable::is_in_history(self.repo, heads.clone(), id)?
-                && found.replace(id).is_some()
-            {
+            let is_known = reachable::is_in_history(self.repo, heads.clone(), id)?
+                || reachable::is_in_history_of_tag(self.repo, id)?;
+            if is_known && found.replace(id).is_some() {
                 return Err(lacks(&format!(
                     "several commits start with `{hex}`; give more digits"
                 )));

@@ -48,6 +48,7 @@ pub struct Progress {
     name: RepoName,
     started_at_ms: i64,
     registration_number: Option<u64>,
+    selection: u32,
     /// Whether there is anything to import. If not, the step may find that nothing has changed.
     is_import: AtomicBool,
     files_done: AtomicU64,
@@ -87,6 +88,7 @@ impl Progress {
             name,
             started_at_ms,
             registration_number: None,
+            selection: 0,
             is_import: AtomicBool::new(false),
             files_done: AtomicU64::new(0),
             files_total: AtomicU64::new(0),
@@ -110,6 +112,16 @@ impl Progress {
     /// of its own change, to recognise progress that predates the change.
     pub fn for_registration(self, number: u64) -> Self {
         Self { registration_number: Some(number), ..self }
+    }
+
+    /// Sets the hash of the branches and paths that the step imports.
+    pub fn for_selection(self, selection: u32) -> Self {
+        Self { selection, ..self }
+    }
+
+    /// Returns that hash, or zero if it was not set.
+    pub fn selection(&self) -> u32 {
+        self.selection
     }
 
     /// Subscribes to progress updates.
@@ -195,7 +207,7 @@ impl Progress {
     pub fn emitted_files(&self, version: &str, is_first_import: bool) {
         let first_import = if is_first_import { version } else { "" }.to_owned();
         let (files, history) = (version.to_owned(), first_import.clone());
-        *self.emitted.lock() = Some(EmittedVersions { first_import, files, history });
+        *self.emitted.lock() = Some(EmittedVersions { first_import, files, history, selection: 0 });
     }
 
     /// Records the version that the import of the history has reached.

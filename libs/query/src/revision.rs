@@ -133,7 +133,7 @@ impl Matcher {
         let text = self.source();
         if !self.is_revision() {
             let name =
-                if is_plain_name(self) { Some(text.to_owned()) } else { anchored_name(self) };
+                if is_plain_name(self) { Some(text.to_owned()) } else { anchored_name(text) };
             return name.map_or(RevisionTerm::Pattern, RevisionTerm::Name);
         }
         match (range(text), tag_glob(text)) {
@@ -141,6 +141,17 @@ impl Matcher {
             (_, Some(glob)) => RevisionTerm::Tags(glob),
             _ => RevisionTerm::Fixed(text),
         }
+    }
+
+    /// Returns the name in this value of a branch filter, also if it was written as `refs/heads/NAME`
+    /// or `origin/NAME`. The parser turns those into the pattern `origin/NAME|^NAME$`.
+    pub fn named_branch(&self) -> Option<String> {
+        if let RevisionTerm::Name(name) = self.revision_term() {
+            return Some(name);
+        }
+        let (written, anchored) = self.source().split_once('|')?;
+        anchored_name(anchored)
+            .filter(|name| written.replace('\\', "").ends_with(&format!("/{name}")))
     }
 
     /// Returns the error for a revision that does not apply to the whole query.
@@ -247,8 +258,8 @@ fn is_name(text: &str) -> bool {
 }
 
 /// Returns the name in a filter of the form `^NAME$`.
-fn anchored_name(matcher: &Matcher) -> Option<String> {
-    let escaped = matcher.source().strip_prefix('^')?.strip_suffix('$')?;
+fn anchored_name(pattern: &str) -> Option<String> {
+    let escaped = pattern.strip_prefix('^')?.strip_suffix('$')?;
     let name = escaped.replace('\\', "");
     let is_literal = escaped == regex_syntax::escape(&name) || !escaped.contains(['\\', '+']);
     (is_literal && name.len() <= MAX_BYTES && is_name(&name)).then_some(name)

@@ -106,13 +106,16 @@ pub(super) fn declared(path: &str, text: &str) -> Result<Vec<Declared>, OutlineE
             && line > 1
             && definition.container.as_ref() != Some(&definition.name)
             && matches!(language.name, "C" | "C++" | "C#" | "Java");
-        let signature = signature(
+        let mut signature = signature(
             text,
             starts[line - 1 - usize::from(has_type_above)],
             &definition,
             &outline.prose,
             language.name,
         );
+        if language.name == "Python" && is_property(&text[..starts[line - 1]]) {
+            signature.insert_str(0, "@property ");
+        }
         let lines = line as u32..=line_at(definition.whole_end.saturating_sub(1)).max(line) as u32;
         let column = text
             .get(starts[line - 1]..definition.start)
@@ -131,6 +134,14 @@ pub(super) fn declared(path: &str, text: &str) -> Result<Vec<Declared>, OutlineE
         });
     }
     Ok(all)
+}
+
+/// Checks whether the decorators at the end of `before` make a method a property, which is not called.
+fn is_property(before: &str) -> bool {
+    let decorators = before.lines().rev().map(str::trim).take_while(|line| line.starts_with('@'));
+    decorators
+        .filter_map(|line| line.split([' ', '(']).next())
+        .any(|name| name.ends_with("property"))
 }
 
 /// Reads from `start` until a body or a value begins outside all brackets.
@@ -223,6 +234,11 @@ mod tests {
                 "a.rs",
                 "pub struct S { pub a: M<u8, u8>, b: u8 }\npub fn f() -> I<T = u8> { 1 }\n",
                 "pub struct S|pub a: M<u8, u8>|b: u8|pub fn f() -> I<T = u8>",
+            ),
+            (
+                "a.py",
+                "class A:\n  @cached_property\n  @other\n  def f(self): pass\n  def g(self): pass\n",
+                "class A:|@property def f(self)|def g(self)",
             ),
             ("a.ts", "type T =\n  | 1\n  | 2;\n", "type T = | 1 | 2"),
             ("a.rs", "fn f<T>()\nwhere\n  T: A\n{}\n", "fn f<T>() where T: A"),

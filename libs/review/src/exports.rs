@@ -13,7 +13,11 @@ static STATEMENTS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
     [
         r"(?m)^[ \t]*from +\S+ +import *(?:\(([^)]*)\)|((?:\\\r?\n|.)*))",
         r"(?m)^[ \t]*pub (?:use ([^;]*)|mod (\w+))",
-        r"(?m)^export *(?:type *)?(?:\{([^}]*)\}|(\*(?: as \w+)?)[^;\n]*)",
+        concat!(
+            r"(?m)^(?:export *(?:type *)?(?:\{([^}]*)\}|(\*(?: as \w+)?)[^;\n]*)",
+            r"|module\.exports *= *\{([^{}()\[\]]*)\}|module\.exports *(=)",
+            r"|(?:module\.)?exports\.([\w$]+) *=)",
+        ),
     ]
     .map(|pattern| Regex::new(pattern).expect("the regex is valid"))
 });
@@ -79,6 +83,11 @@ pub(super) fn is_public(export: &Declared) -> bool {
 
 /// Returns the last name of an item such as `a::{b as c`.
 fn exported_name(item: &str) -> Option<&str> {
+    if item == "=" {
+        return Some(WILDCARD); // `module.exports` is something other than a plain list
+    }
+    // In a CommonJS object, the name is the key.
+    let item = item.split_once(':').filter(|_| !item.contains("::")).map_or(item, |(key, _)| key);
     let mut words = item.rsplit(|c: char| !c.is_alphanumeric() && !"_$*".contains(c));
     words
         .find(|word| !matches!(*word, "" | "self"))
@@ -114,6 +123,8 @@ mod tests {
                 "export { a, default as B } from './a';\nexport * as c from './c';\n// export { x }\n",
                 "a B c",
             ),
+            ("index.js", "module.exports = { a, b: x.y,\n  c };\nexports.d = z;\n", "a b c d"),
+            ("index.js", "module.exports = { a() { return 1 } };\n", "*"),
         ] {
             let names: Vec<_> = exports(path, text)
                 .unwrap()

@@ -73,6 +73,26 @@ pub(super) fn has_unknown_exports(file: &ChangedFile) -> bool {
         && removed_exports(file).any(|export| has_new || export.name == WILDCARD)
 }
 
+/// Checks whether a file that stays in place declares another package or module. All of its names then
+/// have new import paths, although no definition has changed.
+pub(super) fn renames_package(file: &ChangedFile) -> bool {
+    let path = file.path();
+    let keyword = match path.rsplit_once('.').map_or("", |(_, extension)| extension) {
+        "mod" if path.rsplit('/').next() == Some("go.mod") => "module ",
+        _ if file.old.iter().all(Declared::is_private) => return false,
+        "go" | "java" | "kt" | "scala" | "groovy" | "proto" => "package ",
+        "cs" | "php" => "namespace ",
+        _ => return false,
+    };
+    let names = |is_removed: bool| -> HashSet<_> {
+        let lines = file.lines().filter(|line| line.is_removed == is_removed);
+        let declared = lines.filter_map(|line| line.text.trim_start().strip_prefix(keyword));
+        declared.filter_map(|rest| rest.trim_start().split([' ', ';', '{', '\r']).next()).collect()
+    };
+    file.diff.old_path == file.diff.new_path
+        && names(true).difference(&names(false)).any(|name| *name != "main")
+}
+
 fn has_new_wildcard(file: &ChangedFile) -> bool {
     let old: HashSet<_> = file.old_exports.iter().map(Declared::comparable).collect();
     file.new_exports

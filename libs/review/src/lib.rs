@@ -26,7 +26,10 @@ use ax_proto::{
 };
 use ax_query::{Atom, Expr, Field, Pattern};
 use ax_revisions::{DiffQuery, RepoHistory};
-use ax_search::{root::Root, search::Searcher};
+use ax_search::{
+    root::{Root, index_state::IndexState},
+    search::Searcher,
+};
 use changed_file::ChangedFile;
 use futures::future::BoxFuture;
 use std::time::{Duration, Instant};
@@ -90,6 +93,12 @@ async fn report(
             format!("{} changes a wildcard export, whose names were not checked", file.path()),
         );
     }
+    for file in review.files.iter().filter(|file| interface::renames_package(file)) {
+        review.gap(
+            Code::NotParsed,
+            format!("{} renames its package, whose importers were not checked", file.path()),
+        );
+    }
     let mut changes = interface::changes(&review.files);
     review.truncate(&mut changes, MAX_DEFINITIONS, "changed definitions were checked for callers");
     if !changes.is_empty()
@@ -101,6 +110,9 @@ async fn report(
             "the index is frozen, so newer callers are missing",
         );
         root.record([Missing { kind: ax_api::coverage::GapKind::NotIndexed.into(), ..gap }]);
+    }
+    if !changes.is_empty() {
+        IndexState::new(root).record_stale(|name| name != review.repo());
     }
     for (old, mut change) in changes {
         [change.callers, change.name_matches] =

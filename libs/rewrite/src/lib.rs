@@ -110,10 +110,9 @@ async fn all_files(
         .await;
     let found = found.map_err(|fault| CodedError { span: None, ..fault })?;
     let summary = found.summary.unwrap_or_default();
-    require_complete(
-        root,
-        IndexState::new(root).about_pushes(query, &summary.version).map(|notice| notice.text),
-    )?;
+    let state = IndexState::new(root);
+    state.record_stale(|name| query.expr.may_match_repository(name));
+    require_complete(root, state.about_pushes(query, &summary.version).map(|notice| notice.text))?;
     if summary.more {
         return Err(refused(format!("more than {limit} files match"), NARROW));
     }

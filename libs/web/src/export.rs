@@ -69,7 +69,8 @@ pub(super) async fn download(visit: Visit) -> Result<Response, CodedError> {
 /// Encodes the rows that fit in `max_bytes`. Also returns whether they cover every match.
 fn encode(answer: SearchResponse, format: Format, max_bytes: usize) -> (String, bool) {
     let summary = answer.summary.unwrap_or_default();
-    let mut is_complete = !summary.more && !summary.partial;
+    let is_current = summary.stale.iter().all(|source| source.repo.is_empty());
+    let mut is_complete = !summary.more && !summary.partial && is_current;
     let mut text = format
         .header(!summary.groups.is_empty(), answer.files.iter().any(|file| file.history.is_some()));
     for group in summary.groups {

@@ -131,6 +131,12 @@ impl Export {
         };
         suggestions::print_gaps(&summary.coverage, &summary.missing);
         suggestions::print_suggestions(&summary.advice);
+        if let Some(source) = summary.stale.iter().find(|source| !source.repo.is_empty()) {
+            return Err(ApiError::Aborted(format!(
+                "the export may be incomplete: {} is out of date; run `ax repos` for details",
+                visible(&source.repo)
+            )));
+        }
         let cause = if summary.partial {
             "some code was not searched"
         } else if (summary.more && !limits_files) || (self.has_more_lines && !limits_lines) {

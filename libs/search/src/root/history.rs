@@ -110,10 +110,11 @@ impl Root {
         let named = |name: &str| branches.iter().find(|branch| branch.name == name);
         let is_full_id =
             name.len() == first.commit.len() && name.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let branch_name = name.strip_prefix("refs/heads/").unwrap_or(name);
         let branch = match name {
             "" | "HEAD" => named(&repo.default_branch).or(Some(first)),
             _ if is_full_id => None, // a branch must not be able to impersonate a commit
-            _ => named(name.strip_prefix("refs/heads/").unwrap_or(name)),
+            _ => named(branch_name),
         };
         let name = branch.map_or(name, |branch| &branch.commit);
         if branch.is_some() && suffix.is_empty() && date.is_none() {
@@ -129,6 +130,9 @@ impl Root {
         };
         let HistoryResponse { mut commits, unknown, .. } = self.ask_history(request).await?;
         if !unknown.is_empty() {
+            if repo.branches_left_out.iter().any(|left_out| left_out == branch_name) {
+                self.record([self.not_indexed(&repo.name, branch_name)]);
+            }
             return Ok(Resolution::Unknown(unknown));
         }
         Ok(Resolution::Commit(commits.pop().ok_or_else(outdated_ingest)?.id))

@@ -17,6 +17,7 @@ pub(crate) mod request;
 mod search_plugins;
 pub mod sets;
 mod shortlists;
+mod unindexed_branches;
 mod visibility;
 
 pub use audit::shard_coverage;

@@ -3,23 +3,24 @@
 use super::Suggestions;
 use crate::{branch_filters::branch_filters, branch_notices::BranchNotices, root::ResolvedSearch};
 use ax_proto::search::{Advice, ListRequest};
-use ax_query::RevisionTerm;
 
 impl Suggestions<'_> {
     /// Returns notices about the query's `branch:` filters: that matching branches are not indexed
-    /// or, if there are no results, that none exist. An unindexed branch with the exact name is a gap.
+    /// or, if there are no results, that none exist.
     pub(crate) async fn about_branches(
         &self,
         resolved: &ResolvedSearch,
         is_empty: bool,
+        has_no_unindexed: bool,
     ) -> Vec<Advice> {
-        let filters = branch_filters(&resolved.query);
-        if filters.is_empty() {
+        if branch_filters(&resolved.query).is_empty() {
             return Vec::new();
         }
         // Few searches need a notice, and these checks are cheaper than matching every branch.
         let exists = !is_empty || self.root.confirms_indexed_branches(resolved).await;
-        if exists && !self.root.may_have_unindexed_branch(&resolved.text).await {
+        if exists
+            && (has_no_unindexed || !self.root.may_have_unindexed_branch(&resolved.text).await)
+        {
             return Vec::new();
         }
         let branch_notices_query = resolved.text.to_string();
@@ -28,15 +29,6 @@ impl Suggestions<'_> {
         let mut notices = BranchNotices::new(&resolved.query);
         for repo in &found.repositories {
             notices.add_listed(repo);
-        }
-        for filter in filters {
-            if let RevisionTerm::Name(name) = filter.revision_term() {
-                let left_out = found.repositories.iter().filter(|repo| {
-                    repo.branches_left_out.contains(&name)
-                        && resolved.query.expr.may_match_repository(&repo.name)
-                });
-                self.root.record(left_out.map(|repo| self.root.not_indexed(&repo.name, &name)));
-            }
         }
         notices.finish(is_empty && found.missing.is_empty())
     }

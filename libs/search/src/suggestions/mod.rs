@@ -12,7 +12,7 @@ use crate::{
     query_parsing,
     root::{ResolvedSearch, Root, index_state::IndexState},
 };
-use ax_proto::search::{Advice, GapKind, SearchOptions, SearchRequest, Summary};
+use ax_proto::search::{Advice, SearchOptions, SearchRequest, Summary};
 use ax_query::{Atom, Query, Suggestion, conditions, relaxed};
 use futures::future::join_all;
 use std::time::{Duration, Instant};
@@ -44,8 +44,23 @@ impl<'r> Suggestions<'r> {
             .clamp(Duration::from_millis(100), Duration::from_millis(600))
     }
 
-    /// Adds notices and suggestions for the user to the summary.
+    /// Adds notices, suggestions and the gaps of unindexed branches to the summary.
     pub(crate) async fn advised(&self, summary: Summary, resolved: &ResolvedSearch) -> Summary {
+        let unindexed = self.root.unindexed_branches(resolved).await;
+        let mut summary = self.with_advice(summary, resolved, unindexed.has_none).await;
+        // A shard that failed in the search has its gap already.
+        let is_whole = summary.missing.is_empty();
+        let gaps = unindexed.gaps.into_iter();
+        summary.missing.extend(gaps.filter(|gap| is_whole || !gap.repo.is_empty()));
+        summary
+    }
+
+    async fn with_advice(
+        &self,
+        summary: Summary,
+        resolved: &ResolvedSearch,
+        has_no_unindexed: bool,
+    ) -> Summary {
         let is_empty = summary.num_files == 0
             && summary.groups.is_empty()
             && !crate::root::is_degraded(&summary);
@@ -84,7 +99,7 @@ impl<'r> Suggestions<'r> {
         let found = tokio::time::timeout_at(deadline.into(), async {
             if is_empty || !resolved.options.count_only {
                 let time = if is_empty { self.time_for_variants() } else { self.time_for_notes() };
-                let about = self.about_branches(resolved, is_empty);
+                let about = self.about_branches(resolved, is_empty, has_no_unindexed);
                 advice.extend(tokio::time::timeout(time, about).await.unwrap_or_default());
             }
             let found = (!summary.more).then_some(summary.num_files);
@@ -114,11 +129,7 @@ impl<'r> Suggestions<'r> {
                 IndexState::new(self.root).about_pushes(&resolved.query, &summary.version),
             );
         }
-        let mut summary = Summary { advice, ..summary };
-        summary
-            .missing
-            .extend(self.root.gaps().into_iter().filter(|gap| gap.kind() == GapKind::NotIndexed));
-        summary
+        Summary { advice, ..summary }
     }
 
     /// Returns suggestions for a `sym:` query that matches no definition.

@@ -17,14 +17,14 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Publishes progress in this process and in the coordination store.
 pub(super) async fn show(deps: &Deps, shared: &Shared, progress: &Progress) {
-    let now = with_earlier_steps(deps, shared, progress.publish());
+    let now = with_earlier_steps(deps, shared, progress);
     remember(shared, now.clone());
     write(deps, now).await;
 }
 
 /// Publishes progress at the end of a step. Most steps find no changes and need no write.
 pub(super) async fn show_end(deps: &Deps, shared: &Shared, progress: &Progress) {
-    let now = with_earlier_steps(deps, shared, progress.publish());
+    let now = with_earlier_steps(deps, shared, progress);
     let before = remember(shared, now.clone());
     // The cached row may predate what this process wrote during the step.
     if before.is_some_and(|before| !is_same(&before, &now)) || !is_shown(deps, &now) {
@@ -40,12 +40,14 @@ pub(super) fn not_shown(deps: &Deps, shared: &Shared) -> Vec<String> {
 }
 
 /// Completes a step's report with the findings of earlier steps, also those of other processes.
-fn with_earlier_steps(deps: &Deps, shared: &Shared, mut now: IngestProgress) -> IngestProgress {
+fn with_earlier_steps(deps: &Deps, shared: &Shared, progress: &Progress) -> IngestProgress {
+    let mut now = progress.publish();
     let own = shared.progress.borrow().get(&now.name).cloned();
     let before = own.or_else(|| deps.records.shown(&now.name)).unwrap_or_default();
     now.tags = now.tags.or(before.tags);
     if let Some(earlier) = before.emitted {
         let emitted = now.emitted.get_or_insert_default();
+        emitted.selection = earlier.selection;
         for (version, earlier) in [
             (&mut emitted.first_import, earlier.first_import),
             (&mut emitted.files, earlier.files),
@@ -54,6 +56,13 @@ fn with_earlier_steps(deps: &Deps, shared: &Shared, mut now: IngestProgress) -> 
             if version.is_empty() {
                 *version = earlier;
             }
+        }
+    }
+    if let Some(emitted) = now.emitted.as_mut().filter(|_| now.phase == Phase::Done.as_str()) {
+        // Newly selected branches and files are an import, which searches report until they have it.
+        let earlier = std::mem::replace(&mut emitted.selection, progress.selection());
+        if earlier != 0 && earlier != emitted.selection {
+            emitted.first_import.clone_from(&emitted.files);
         }
     }
     if now.phase != Phase::Done.as_str() {

@@ -58,7 +58,9 @@ impl Step {
     pub(super) async fn run(mut self) -> Finished {
         let started = Instant::now();
         let (name, number) = (self.worker.name().clone(), self.worker.registration().number);
-        let progress = Arc::new(Progress::new(name.clone(), now_ms()).for_registration(number));
+        let selection = ax_cluster::selection_hash(self.worker.registration());
+        let progress = Progress::new(name.clone(), now_ms()).for_registration(number);
+        let progress = Arc::new(progress.for_selection(selection));
         let discarded = match self.discard.take() {
             Some(reply) => Some((reply, self.worker.discard_copies(&self.config).await)),
             None => None,

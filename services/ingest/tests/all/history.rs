@@ -116,6 +116,9 @@ async fn unindexed_commit_needs_its_full_id_and_a_dropped_commit_is_refused() {
     }
     assert_eq!(resolve(&format!("{main}~2")), None);
     assert_eq!((resolve(&other[..12]), resolve(&other)), (None, Some(other.clone())));
+    repo.git(&["tag", "v1", "other"]);
+    assert_eq!(resolve(&other[..12]), Some(other.clone()), "a tag leads to it");
+    repo.git(&["tag", "-d", "v1"]);
 
     let allowed =
         || [(&main, &other), (&other, &main)].map(|(a, b)| ask(HistoryPart::Diff, a, b).is_ok());

@@ -52,6 +52,13 @@ async fn second_ingest_takes_its_share_and_staleness_is_reported() {
     let other = api.search("second repo:b", &[]).await.unwrap();
     assert!(other["summary"]["stale"].is_null(), "{other}");
     for (name, is_stale) in [("a", true), ("b", false)] {
+        let query = format!("second repo:{name}");
+        let exported = api.command(&["search", &query, "--export", "csv"]).await.unwrap();
+        assert_eq!(exported.status.success(), !is_stale, "{exported:?}");
+        let filter = format!("repo:{name}");
+        let rewrite = ["rewrite", "--regex", "second", "third", "--filter", &filter];
+        let rewritten = api.command(&rewrite).await.unwrap();
+        assert_eq!(rewritten.status.success(), !is_stale, "{rewritten:?}");
         let (_, html) = api.get_text("/tree", &[("repo", name)]).await.unwrap();
         assert_eq!(html.contains("has not been updated"), is_stale, "{name}");
     }

@@ -2,7 +2,7 @@
 //! so that a search does not have to visit every repository, even after a push.
 
 use crate::cluster_view::ClusterView;
-use ax_cluster::{Cursor, IngestProgress, Registration};
+use ax_cluster::{Cursor, IngestProgress, Registration, selection_hash};
 use ax_model::{Sharding, VersionToken};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, HashSet},
@@ -40,6 +40,8 @@ struct Emitted {
     earliest: Option<VersionToken>,
     files: VersionToken,
     is_emitting: bool,
+    /// Other branches or paths have been selected, and ingest is still importing them.
+    is_reselected: bool,
 }
 
 /// The reason why the index lacks files of a repository.
@@ -146,10 +148,13 @@ impl PendingImports {
         if earliest.is_none() && is_reported && progress.phase == "done" {
             self.earliest.insert(name.to_owned(), (registration.number, first_import.clone()));
         }
-        self.unread.insert(
-            name.to_owned(),
-            Emitted { first_import, earliest, files, is_emitting: progress.phase == "emitting" },
-        );
+        // If that import fails, the repository is reported as stale instead.
+        let is_reselected = ![0, selection_hash(registration)].contains(&emitted.selection)
+            && progress.phase != "failed"
+            && progress.failing_since_ms == 0;
+        let is_emitting = progress.phase == "emitting";
+        let emitted = Emitted { first_import, earliest, files, is_emitting, is_reselected };
+        self.unread.insert(name.to_owned(), emitted);
     }
 
     /// Returns the names to look up in the index, which may have them from a restore or from before
@@ -181,14 +186,19 @@ impl PendingImports {
         &'a mut self,
         read: &'a VersionToken,
     ) -> impl Iterator<Item = (&'a str, Pending)> {
-        self.unread.retain(|_, Emitted { first_import, files, is_emitting, .. }| {
-            let is_unread = *is_emitting || is_beyond(first_import, read) || is_beyond(files, read);
-            if !is_unread {
-                self.settled.merge(first_import);
-                self.settled.merge(files);
-            }
-            is_unread
-        });
+        self.unread.retain(
+            |_, Emitted { first_import, files, is_emitting, is_reselected, .. }| {
+                let is_unread = *is_emitting
+                    || *is_reselected
+                    || is_beyond(first_import, read)
+                    || is_beyond(files, read);
+                if !is_unread {
+                    self.settled.merge(first_import);
+                    self.settled.merge(files);
+                }
+                is_unread
+            },
+        );
         let unreported = self.unreported.iter().map(|(name, has_failed)| {
             (name.as_str(), if *has_failed { Pending::FailedImport } else { Pending::Import })
         });
@@ -196,7 +206,8 @@ impl PendingImports {
             self.partly_read.iter().map(|name| (name.as_str(), Pending::UnreadableFiles));
         unreported.chain(partly_read).chain(self.unread.iter().map(|(name, emitted)| {
             let mut imports = emitted.earliest.iter().chain([&emitted.first_import]);
-            let is_absent = imports.all(|version| is_beyond(version, read));
+            let is_absent =
+                emitted.is_reselected || imports.all(|version| is_beyond(version, read));
             (name.as_str(), if is_absent { Pending::Import } else { Pending::Push })
         }))
     }
@@ -259,6 +270,32 @@ mod tests {
         assert_eq!(state(&mut pending, "g1.0:9,1:7"), Some(Pending::Push));
         assert_eq!(state(&mut pending, "g1.0:12,1:7"), None);
         assert!(!pending.has_any(|_| true), "a settled repository is not visited again");
+    }
+
+    #[test]
+    fn newly_selected_branches_are_an_import() {
+        let mut pending = tracker();
+        let row = |registration: &Registration, version: &str| IngestProgress {
+            phase: "done".into(),
+            registration_number: Some(registration.number),
+            emitted: Some(EmittedVersions {
+                first_import: version.into(),
+                files: version.into(),
+                selection: selection_hash(registration),
+                ..Default::default()
+            }),
+            ..Default::default()
+        };
+        let before = row(&registration(1), "g1.0:5");
+        pending.update("shop", Some(&registration(1)), Some(&before));
+        pending.update("shop", Some(&registration(2)), Some(&before));
+        assert_eq!(state(&mut pending, "g1.0:5"), None, "another setting has changed");
+        let wider = Registration { branches: vec!["*".into()], ..registration(3) };
+        pending.update("shop", Some(&wider), Some(&before));
+        assert_eq!(state(&mut pending, "g1.0:5"), Some(Pending::Import));
+        pending.update("shop", Some(&wider), Some(&row(&wider, "g1.0:9")));
+        assert_eq!(state(&mut pending, "g1.0:8"), Some(Pending::Import));
+        assert_eq!(state(&mut pending, "g1.0:9"), None);
     }
 
     #[test]

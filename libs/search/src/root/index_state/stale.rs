@@ -4,7 +4,7 @@ use crate::root::index_state::IndexState;
 use ax_api::coverage::{shard_gap, stops_all_updates};
 use ax_common::time;
 use ax_model::Code;
-use ax_proto::search::{StaleSource, Summary};
+use ax_proto::search::{GapKind, Missing, StaleSource, Summary};
 use ax_query::Query;
 
 /// Maximum number of stale sources in a response.
@@ -37,6 +37,18 @@ impl IndexState<'_> {
     /// Returns the reasons why `repo` may be missing recent pushes.
     pub fn repo_stale_sources(&self, repo: &str) -> Vec<StaleSource> {
         self.stale_sources(|name| name == repo)
+    }
+
+    /// Records a gap for each wanted repository that cannot be updated. A search only lists these in
+    /// `stale`, but a check must not pass on code that may be out of date.
+    pub fn record_stale(&self, is_wanted: impl Fn(&str) -> bool) {
+        let sources = self.stale_sources(is_wanted);
+        let of_repos = sources.iter().filter(|source| !source.repo.is_empty());
+        self.root.record(of_repos.map(|StaleSource { repo, code, since_ms }| {
+            let reason = format!("{repo} has not been updated since {}", time::format(*since_ms));
+            let code = Code::parse(code).unwrap_or(Code::IngestDown);
+            Missing { kind: GapKind::OutOfDate.into(), ..self.root.gap(repo, code, reason) }
+        }));
     }
 
     fn stale_sources(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<StaleSource> {

@@ -12,6 +12,8 @@ async fn review_is_blocked_by_exactly_the_changes_that_can_matter() {
         ("pay/__init__.py", ""),
         ("pay/api.py", API),
         ("pay/api_spec.py", "def load():\n    pass\n"),
+        ("go.mod", "module example.org/pay\n"),
+        ("Card.java", "package pay;\npublic class Card {}\n"),
     ];
     let pay = repository(folder.path(), "pay", &files).await;
     let shop = repository(
@@ -29,6 +31,9 @@ async fn review_is_blocked_by_exactly_the_changes_that_can_matter() {
         (None, "pay/api_spec.py", String::new(), 1),
         (Some("pay/api.py"), "tests/api.py", API.to_owned(), 1),
         (Some("pay/api.py"), "pay/api.txt", API.to_owned(), 1),
+        (None, "go.mod", "module example.org/payments\n".to_owned(), 2),
+        (None, "Card.java", "package payments;\npublic class Card {}\n".to_owned(), 2),
+        (None, "Card.java", "package pay; // Cards\npublic class Card {}\n".to_owned(), 0),
         (None, "large.zip", "\0".repeat(5 << 20), 0),
         (None, "deep.py", deep_python(), 0),
     ];

@@ -85,4 +85,15 @@ async fn exact_names_ranges_globs_and_alternatives_select_the_right_commits() {
 
     other.git(&["tag", "fix"]).await.unwrap();
     server.api().wait_for_count("call rev:fix", 2, super::world::WITHIN).await.unwrap();
+
+    let path = other.path().to_str().unwrap();
+    assert_eq!(ax(&server, &["repos", "add", path, "--branch", "main", "--wait"]).await.0, 0);
+    for arguments in [
+        &["search", "call rev:refs/heads/upgrade-v1"][..],
+        &["search", "type:structural call($A) branch:upgrade-v1"],
+        &["rewrite", "call($A)", "ring($A)", "--filter", "branch:upgrade-v1"],
+    ] {
+        let (code, text) = ax(&server, arguments).await;
+        assert!(code == 2 && text.contains("not indexed"), "{arguments:?}: {code} {text}");
+    }
 }
