@@ -95,7 +95,7 @@ impl Tokens {
             refresh: text("refresh_token").unwrap_or_default(),
             ends_at_ms: answer["expires_in"]
                 .as_i64()
-                .map(|it| now_ms().saturating_add(it.saturating_mul(1000))),
+                .map(|seconds| now_ms().saturating_add(seconds.saturating_mul(1000))),
         })
     }
 
@@ -116,9 +116,9 @@ impl Gate {
         let body = |host: &String| {
             let found = self
                 .watch()
-                .and_then(|it| it.read().accounts.get(&format!("{person}/{host}")).cloned());
+                .and_then(|watch| watch.read().accounts.get(&format!("{person}/{host}")).cloned());
             let HostAccount { login, listed_at_ms, failure, .. } =
-                found.map(|it| it.value.clone()).unwrap_or_default();
+                found.map(|stored| stored.value.clone()).unwrap_or_default();
             AccountBody { host: host.clone(), login, listed_at_ms, failure }
         };
         self.code_hosts.keys().map(body).collect()
@@ -127,15 +127,20 @@ impl Gate {
     pub(super) fn host_rights(&self, records: &AccessRecords, person: &str) -> Vec<HostRights> {
         let rights = |(name, host): (&String, &CodeHost)| {
             let account = &records.accounts.get(&format!("{person}/{name}"))?.value;
-            let losses = pending_host_changes(records, account)
-                .filter(|it| it.is_loss && !(it.account.is_empty() && it.repository.is_empty()));
+            let losses = pending_host_changes(records, account).filter(|change| {
+                change.is_loss && !(change.account.is_empty() && change.repository.is_empty())
+            });
             // Only withhold repositories that the account can read. Otherwise, the user's version
             // tokens would reveal changes to hidden repositories.
             let is_its = |id: &String| {
                 id.is_empty()
-                    || account.repositories.split(|it| *it == b' ').any(|it| it == id.as_bytes())
+                    || account
+                        .repositories
+                        .split(|byte| *byte == b' ')
+                        .any(|listed| listed == id.as_bytes())
             };
-            let withheld: Vec<_> = losses.map(|it| it.repository.clone()).filter(is_its).collect();
+            let withheld: Vec<_> =
+                losses.map(|change| change.repository.clone()).filter(is_its).collect();
             let counts = account.server == host.host.server()
                 && account.listed_at_ms > self.listed_since_ms()
                 && !withheld.iter().any(String::is_empty);
@@ -225,7 +230,7 @@ impl Gate {
 
     /// Returns the accounts that are due for a sync, starting with those named by a webhook.
     fn due(&self) -> Vec<Arc<Stored<HostAccount>>> {
-        let Some(records) = self.watch().map(|it| it.read()) else { return Vec::new() };
+        let Some(records) = self.watch().map(|watch| watch.read()) else { return Vec::new() };
         let (now, every_ms) = (now_ms(), i64::from(self.settings.access.host_sync_seconds) * 1000);
         let is_due = |it: &HostAccount| {
             it.not_before_ms <= now
@@ -239,11 +244,11 @@ impl Gate {
                     || pending_host_changes(&records, it).next().is_some())
         };
         let mut due: Vec<_> =
-            records.accounts.values().filter(|it| is_due(&it.value)).cloned().collect();
-        due.sort_by_cached_key(|it| {
+            records.accounts.values().filter(|row| is_due(&row.value)).cloned().collect();
+        due.sort_by_cached_key(|row| {
             (
-                pending_host_changes(&records, &it.value).all(|it| it.account.is_empty()),
-                it.value.listed_at_ms,
+                pending_host_changes(&records, &row.value).all(|change| change.account.is_empty()),
+                row.value.listed_at_ms,
             )
         });
         due.truncate(AT_ONCE[1]);
@@ -275,7 +280,7 @@ impl Gate {
     async fn list_again(&self, account: &mut Stored<HostAccount>) -> Result<(), Failure> {
         let host = self.code_host(&account.value.host)?;
         let opened = self.sealer.open(&account.value.id(), &account.value.tokens);
-        let tokens = opened.and_then(|it| serde_json::from_slice::<Tokens>(&it).ok());
+        let tokens = opened.and_then(|bytes| serde_json::from_slice::<Tokens>(&bytes).ok());
         let mut tokens = tokens.ok_or_else(|| {
             failed(
                 "the account's tokens were encrypted with a previous admin token; link the \
@@ -311,7 +316,7 @@ impl Gate {
             .host
             .account(&tokens.access)
             .await
-            .map_err(|it| Failure { fault: it.fault, wait: it.wait })?;
+            .map_err(|error| Failure { fault: error.fault, wait: error.wait })?;
         let (repositories, failure) = (repositories.join(" ").into(), String::new());
         Ok(HostAccount {
             account: id,
@@ -381,14 +386,14 @@ fn pending_host_changes<'a>(
     let all = [account.account.as_str(), ""]
         .into_iter()
         .flat_map(|id| below(&records.changes, format!("{}/{id}/", account.server)));
-    all.filter(|it| it.revision.0 > account.listed_after).map(|it| &it.value)
+    all.filter(|row| row.revision.0 > account.listed_after).map(|row| &row.value)
 }
 
 fn below<R>(records: &Map<R>, prefix: String) -> impl Iterator<Item = &Stored<R>> {
     records
         .range(prefix.clone()..)
-        .take_while(move |it| it.0.starts_with(&prefix))
-        .map(|it| &**it.1)
+        .take_while(move |entry| entry.0.starts_with(&prefix))
+        .map(|entry| &**entry.1)
 }
 
 #[cfg(test)]

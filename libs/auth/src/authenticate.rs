@@ -49,16 +49,18 @@ impl Gate {
     /// API clients that send a bearer token may use any host name.
     pub fn check_host(&self, headers: &HeaderMap) -> Result<(), CodedError> {
         let own = self.url.as_ref().and_then(|url| url.host_str());
-        let mut names =
-            own.into_iter().chain(self.settings.access.hosts.iter().map(|it| it.trim())).peekable();
+        let mut names = own
+            .into_iter()
+            .chain(self.settings.access.hosts.iter().map(|host| host.trim()))
+            .peekable();
         if names.peek().is_none() || self.is_required() && bearer_token(headers).is_some() {
             return Ok(());
         }
         let given =
-            headers.get(header::HOST).and_then(|it| Authority::try_from(it.as_bytes()).ok());
-        let given = given.as_ref().map_or("", |it| it.host().trim_end_matches('.'));
+            headers.get(header::HOST).and_then(|value| Authority::try_from(value.as_bytes()).ok());
+        let given = given.as_ref().map_or("", |authority| authority.host().trim_end_matches('.'));
         let is_address = given.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
-        if is_address || names.chain(["localhost"]).any(|it| it.eq_ignore_ascii_case(given)) {
+        if is_address || names.chain(["localhost"]).any(|name| name.eq_ignore_ascii_case(given)) {
             return Ok(());
         }
         let fault = CodedError::new(Code::UnknownHost, format!("unknown host name `{given:.100}`"))
@@ -93,7 +95,7 @@ impl Gate {
         if let Some(person) = authenticate_proxy_user {
             return self.authenticate_proxy_user(person).await;
         }
-        match self.session_cookie(headers).and_then(|it| Key::parse(&it)) {
+        match self.session_cookie(headers).and_then(|cookie| Key::parse(&cookie)) {
             Some(key) => self.authenticate_session(&key, true).await,
             None if !self.is_required() => Err(crate::AdminToken::refusal(headers)),
             None => {
@@ -138,10 +140,12 @@ impl Gate {
             .watch()
             .ok_or_else(|| Key::refused("this key is not declared in the configuration"))?;
         watch
-            .until(APPEARS_WITHIN, |it| it.keys.contains_key(&id) || it.sessions.contains_key(&id))
+            .until(APPEARS_WITHIN, |records| {
+                records.keys.contains_key(&id) || records.sessions.contains_key(&id)
+            })
             .await;
         self.check_fresh()?;
-        let found = watch.read().keys.get(&id).filter(|it| it.value.hash == hash).cloned();
+        let found = watch.read().keys.get(&id).filter(|row| row.value.hash == hash).cloned();
         let Some(stored) = found else { return self.authenticate_session(&key, false).await };
         let (key, records) = (&stored.value, watch.read());
         if key.revoked || key.expires_at_ms <= now_ms() {
@@ -161,7 +165,7 @@ impl Gate {
                 (scope, &key.repositories),
             )?
         };
-        if records.uses.get(&id).is_none_or(|it| it.value.at_ms < now_ms() - REWRITE_MS) {
+        if records.uses.get(&id).is_none_or(|used| used.value.at_ms < now_ms() - REWRITE_MS) {
             let (gate, used) = (self.clone(), KeyUse { id: id.clone(), at_ms: now_ms() });
             self.once_a_minute(&id, async move {
                 gate.update(&used.id, |_| Ok(Some(used.clone()))).await.map(drop)
@@ -177,13 +181,15 @@ impl Gate {
     ) -> Result<Caller, CodedError> {
         let (watch, id, hash) = (&self.records()?.watch, secret.id(), secret.hash());
         if of_browser {
-            watch.until(APPEARS_WITHIN, |it| it.sessions.contains_key(&id)).await;
+            watch.until(APPEARS_WITHIN, |records| records.sessions.contains_key(&id)).await;
             self.check_fresh()?;
         }
         let records = watch.read();
-        let session = records.sessions.get(&id).map(|it| &it.value);
-        let session = session.filter(|it| {
-            it.hash == hash && it.of_browser == of_browser && it.expires_at_ms > now_ms()
+        let session = records.sessions.get(&id).map(|row| &row.value);
+        let session = session.filter(|session| {
+            session.hash == hash
+                && session.of_browser == of_browser
+                && session.expires_at_ms > now_ms()
         });
         let session = session.ok_or_else(|| match of_browser {
             true => CodedError::new(Code::TokenNeeded, "you are signed out")
@@ -215,8 +221,8 @@ impl Gate {
         let person = records
             .people
             .get(id)
-            .map(|it| &it.value)
-            .filter(|it| self.is_recent(it) && it.signed_out_at_ms < made_at_ms);
+            .map(|row| &row.value)
+            .filter(|known| self.is_recent(known) && known.signed_out_at_ms < made_at_ms);
         let person = person.ok_or_else(|| {
             let days = ax_common::plural(self.settings.access.owner_days, "day");
             Key::refused(&format!(
@@ -234,13 +240,14 @@ impl Gate {
     ) -> Result<Caller, CodedError> {
         self.check_fresh()?;
         let records = self.records()?.watch.read();
-        let known = records.people.get(&person.id).map(|it| &it.value);
+        let known = records.people.get(&person.id).map(|row| &row.value);
         // Keep the user's record up to date, because it determines the permissions of their keys.
-        if known
-            .is_none_or(|it| it.groups != person.groups || it.seen_at_ms < now_ms() - REWRITE_MS)
-        {
+        if known.is_none_or(|known| {
+            known.groups != person.groups || known.seen_at_ms < now_ms() - REWRITE_MS
+        }) {
             let (gate, seen) = (self.clone(), person.clone());
-            let what = format!("{:?}", (&person.id, &person.groups, known.map(|it| it.number)));
+            let what =
+                format!("{:?}", (&person.id, &person.groups, known.map(|known| known.number)));
             self.once_a_minute(&what, async move { gate.note_person(&seen).await });
         }
         let rights = self.user_permissions(&records, &person);

@@ -98,7 +98,7 @@ impl Caller {
 
     /// Returns the user's id, or an empty string for a service.
     pub fn person_id(&self) -> &str {
-        self.person.as_ref().map_or("", |it| &it.id)
+        self.person.as_ref().map_or("", |person| &person.id)
     }
 
     /// Returns the caller's rate limit bucket, or `None` if it is exempt. Each key has its own

@@ -171,7 +171,8 @@ impl Gate {
     /// Checks that a call to a leaf has the peer token. Always succeeds if sign-in is disabled.
     pub fn check_peer(&self, shown: &[u8]) -> Result<(), CodedError> {
         let is_ours = || {
-            blake3::Hash::from_hex(shown).is_ok_and(|it| it == self.admin_token.derive("leaves"))
+            blake3::Hash::from_hex(shown)
+                .is_ok_and(|hash| hash == self.admin_token.derive("leaves"))
         };
         if !self.is_required() || is_ours() {
             return Ok(());
@@ -191,7 +192,7 @@ impl Gate {
     /// Returns the live copy of the access records, or `None` if there is no admin token or no
     /// coordination store.
     pub fn watch(&self) -> Option<&AccessWatch> {
-        self.records.as_ref().map(|it| &it.watch)
+        self.records.as_ref().map(|records| &records.watch)
     }
 
     /// Updates a record, and waits until the change is visible to requests on this node.

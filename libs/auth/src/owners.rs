@@ -15,7 +15,7 @@ impl Caller {
         let id = self
             .person
             .as_ref()
-            .map_or_else(|| credential.clone(), |it| format!("person:{}", it.id));
+            .map_or_else(|| credential.clone(), |person| format!("person:{}", person.id));
         Owner { id, name: self.name.clone(), credential, saved_at_ms: now_ms() }
     }
 

@@ -52,9 +52,9 @@ impl Permissions {
     pub fn rules(&self, records: &AccessRecords) -> Arc<[Arc<Rule>]> {
         let mut known = self.rules.lock();
         if known.0 != records.versions[0] {
-            let grants = records.grants.values().filter_map(|it| it.value.grant.as_ref());
+            let grants = records.grants.values().filter_map(|row| row.value.grant.as_ref());
             let rule = |grant: &Grant| {
-                let same = known.1.iter().find(|it| it.grant == *grant).cloned();
+                let same = known.1.iter().find(|compiled| compiled.grant == *grant).cloned();
                 same.or_else(|| Rule::new(grant.clone()).ok().map(Arc::new))
             };
             let rules = self.declared.iter().cloned().chain(grants.filter_map(rule)).collect();
@@ -67,10 +67,15 @@ impl Permissions {
         let (registrations, states) = self.tables.as_ref()?;
         let mut known = self.compiled.lock();
         let (registrations, states) = (registrations.rows(), states.rows());
-        let current =
-            || states.iter().filter(|it| it.1.complete_at_ms > listed_since_ms).map(|it| it.0);
-        known.take_if(|it| {
-            !Arc::ptr_eq(&it.registrations, &registrations) || !it.current.iter().eq(current())
+        let current = || {
+            states
+                .iter()
+                .filter(|state| state.1.complete_at_ms > listed_since_ms)
+                .map(|state| state.0)
+        };
+        known.take_if(|cached| {
+            !Arc::ptr_eq(&cached.registrations, &registrations)
+                || !cached.current.iter().eq(current())
         });
         let new = || Compiled {
             registrations,
@@ -88,7 +93,10 @@ impl Compiled {
             // Ignore webhook metadata for a repository without a connection. It could describe
             // another repository with the same name, and no listing would ever correct it.
             let (host_id, is_public) = match it.connection.is_empty() {
-                true => (String::new(), it.facts.is_some_and(|it| it.public == Some(true))),
+                true => (
+                    String::new(),
+                    it.facts.is_some_and(|facts| facts.public == Some(true)),
+                ),
                 false => {
                     let is_current = !it.in_doubt && self.current.contains(&it.connection);
                     (it.host_id.clone(), is_current && registered_facts(it).public == Some(true))
@@ -96,8 +104,11 @@ impl Compiled {
             };
             Entry { name: it.name.clone(), connection: it.connection.clone(), host_id, is_public }
         };
-        let all =
-            || Catalogue::new(self.registrations.values().filter(|it| !it.removed).map(entry));
+        let all = || {
+            Catalogue::new(
+                self.registrations.values().filter(|registration| !registration.removed).map(entry),
+            )
+        };
         self.catalogue.get_or_init(all).readable(rights)
     }
 }
@@ -118,7 +129,7 @@ impl Gate {
         caller: &Caller,
         rights: &Rights,
     ) -> Result<Visibility, CodedError> {
-        let name = caller.person.as_ref().map_or(&caller.name, |it| &it.id);
+        let name = caller.person.as_ref().map_or(&caller.name, |person| &person.id);
         let holder = format!("{name} {}", blake3::Hash::from_bytes(caller.rights.digest()));
         // Operators get unencrypted version tokens: they can already see shard positions in the
         // status, and their commands compare those positions.

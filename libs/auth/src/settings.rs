@@ -179,7 +179,7 @@ impl AccessSettings {
             })?;
             check_base_path(&url)?;
         }
-        if access.hosts.iter().any(|it| it.contains(['/', ':', '*'])) {
+        if access.hosts.iter().any(|host| host.contains(['/', ':', '*'])) {
             return Err(bad("access.hosts", "expected host names without a scheme, port or `*`"));
         }
         if !oidc.issuer.is_empty() || !oidc.client_id.is_empty() {
@@ -239,7 +239,8 @@ impl AccessSettings {
 pub(super) fn secure_url(text: &str) -> Option<Url> {
     let url = Url::parse(text.trim()).ok()?;
     let host = url.host_str()?.trim_matches(['[', ']']);
-    let is_here = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|it| it.is_loopback());
+    let is_here =
+        host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
     let is_plain = url.username().is_empty() && url.password().is_none();
     (is_plain && (url.scheme() == "https" || url.scheme() == "http" && is_here)).then_some(url)
 }
@@ -252,7 +253,7 @@ fn check_base_path(url: &Url) -> Result<(), CodedError> {
     let segments: Vec<&str> = url.path().trim_end_matches('/').split('/').skip(1).collect();
     let is_plain = |segment: &str| {
         segment.starts_with(|c: char| c.is_ascii_alphanumeric())
-            && segment.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_.".contains(&it))
+            && segment.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
     };
     let is_valid =
         segments.iter().copied().all(is_plain) && url.query().is_none() && url.fragment().is_none();
@@ -306,14 +307,26 @@ mod tests {
             settings.check().err().map(|fault| fault.field).unwrap_or_default()
         };
         assert_eq!(refused(|_| {}), "");
-        assert_eq!(refused(|it| it.access.url = "http://search.example.org".into()), "access.url");
-        assert_eq!(refused(|it| it.oidc.client_id = "ax".into()), "oidc.issuer");
-        assert_eq!(refused(|it| it.oidc.issuer = "http://id.example.org".into()), "oidc.issuer");
         assert_eq!(
-            refused(|it| it.oidc.required_claims = vec!["hd".into()]),
+            refused(|settings| settings.access.url = "http://search.example.org".into()),
+            "access.url"
+        );
+        assert_eq!(refused(|settings| settings.oidc.client_id = "ax".into()), "oidc.issuer");
+        assert_eq!(
+            refused(|settings| settings.oidc.issuer = "http://id.example.org".into()),
+            "oidc.issuer"
+        );
+        assert_eq!(
+            refused(|settings| settings.oidc.required_claims = vec!["hd".into()]),
             "oidc.required_claims"
         );
-        assert_eq!(refused(|it| it.proxy.peers = vec!["0.0.0.0/0".into()]), "proxy.peers");
-        assert_eq!(refused(|it| it.grants = [("a".into(), Grant::default())].into()), "grants");
+        assert_eq!(
+            refused(|settings| settings.proxy.peers = vec!["0.0.0.0/0".into()]),
+            "proxy.peers"
+        );
+        assert_eq!(
+            refused(|settings| settings.grants = [("a".into(), Grant::default())].into()),
+            "grants"
+        );
     }
 }

@@ -14,14 +14,19 @@ impl Cluster {
     /// Returns the members. Fails if any is so old that it would drop the connection field from a
     /// registration.
     pub async fn require_connections(&self) -> Result<Vec<Member>, CodedError> {
-        let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();
-        members.iter().try_for_each(|it| level::require(it, level::CONNECTIONS))?;
+        let members: Vec<_> =
+            self.list::<Member>().await?.into_iter().map(|row| row.value).collect();
+        members.iter().try_for_each(|member| level::require(member, level::CONNECTIONS))?;
         Ok(members)
     }
 
     /// Returns the named connection. Fails if it does not exist or was removed.
     pub async fn connection(&self, name: &str) -> Result<Connection, CodedError> {
-        let found = self.get::<Connection>(name).await?.map(|it| it.value).filter(|it| !it.removed);
+        let found = self
+            .get::<Connection>(name)
+            .await?
+            .map(|row| row.value)
+            .filter(|connection| !connection.removed);
         found.ok_or_else(|| {
             CodedError::new(Code::UnknownConnection, format!("connection `{name}` does not exist"))
                 .hint("run `ax connections` to list connections")
@@ -47,7 +52,7 @@ impl Cluster {
         connection: String,
         request: ConnectionRequest,
     ) -> Result<ConnectionTask, CodedError> {
-        if !self.require_connections().await?.iter().any(|it| it.role() == Role::Ingest) {
+        if !self.require_connections().await?.iter().any(|member| member.role() == Role::Ingest) {
             return Err(CodedError::new(Code::NotReady, "no ingest process is running")
                 .hint("start an ingest process"));
         }
@@ -67,9 +72,9 @@ impl Cluster {
     /// Deletes expired tasks. If there are still too many, also deletes the oldest finished ones.
     async fn make_room_for_task(&self) -> Result<(), CodedError> {
         let mut tasks = self.list::<ConnectionTask>().await?;
-        tasks.sort_by_key(|it| it.revision.0);
+        tasks.sort_by_key(|row| row.revision.0);
         let mut left = tasks.len();
-        for task in tasks.iter().map(|it| &it.value) {
+        for task in tasks.iter().map(|row| &row.value) {
             let is_old = now_ms() - task.asked_at_ms.max(task.ended_at_ms) > CONNECTION_TASK_MS;
             if is_old || (left >= MAX_TASKS && task.ended_at_ms > 0) {
                 self.delete::<ConnectionTask>(&task.id, Expect::Any).await?;

@@ -34,7 +34,7 @@ impl Rules {
             ("users", &given.users),
             ("repos", &given.repos),
         ] {
-            if let Some(name) = names.iter().find(|it| RepoName::new(it.as_str()).is_err()) {
+            if let Some(name) = names.iter().find(|name| RepoName::new(name.as_str()).is_err()) {
                 return Err(bad(key, format!("{name:?} is not a valid owner or repository name")));
             }
         }
@@ -59,14 +59,14 @@ impl Rules {
     /// Checks whether `path` belongs to an included owner or matches an include glob.
     pub fn covers(&self, path: &str) -> bool {
         self.included.is_match(path)
-            || self.sources.iter().any(|it| it.is_whole && it.scope.contains(path))
+            || self.sources.iter().any(|source| source.is_whole && source.scope.contains(path))
     }
 
     /// Returns the rule that excludes a repository, if any. `is_whole` means that its owner is
     /// included in full.
     pub fn against(&self, repo: &Repository, is_whole: bool) -> Option<String> {
         let (exclude, facts) = (&self.exclude, repo.facts.with_defaults());
-        let has = |topic: &&String| repo.topics.iter().any(|it| it.eq_ignore_ascii_case(topic));
+        let has = |topic: &&String| repo.topics.iter().any(|own| own.eq_ignore_ascii_case(topic));
         let rules = [
             (exclude.private && !facts.public, PRIVATE),
             (exclude.forks && facts.fork, "exclude.forks"),
@@ -76,7 +76,7 @@ impl Rules {
             (repo.is_disabled, "disabled at the host"),
             (!is_whole && !self.included.is_match(&repo.path), "repos: no glob matches"),
             (
-                !self.topics.is_empty() && !self.topics.iter().any(|it| has(&it)),
+                !self.topics.is_empty() && !self.topics.iter().any(|topic| has(&topic)),
                 "topics: it has none of them",
             ),
         ];
@@ -84,8 +84,14 @@ impl Rules {
             let first = *self.excluded.matches(&repo.path).first()?;
             Some(format!("exclude.repos: {}", exclude.repos[first]))
         };
-        let by_topic = || exclude.topics.iter().find(has).map(|it| format!("exclude.topics: {it}"));
-        rules.iter().find(|it| it.0).map(|it| it.1.to_owned()).or_else(by_glob).or_else(by_topic)
+        let by_topic =
+            || exclude.topics.iter().find(has).map(|topic| format!("exclude.topics: {topic}"));
+        rules
+            .iter()
+            .find(|rule| rule.0)
+            .map(|rule| rule.1.to_owned())
+            .or_else(by_glob)
+            .or_else(by_topic)
     }
 }
 

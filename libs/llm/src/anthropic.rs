@@ -40,7 +40,7 @@ pub(crate) fn body(chat: &Chat, model: &str, max_output: u64) -> Value {
         "stream": true,
     });
     if !chat.tools.is_empty() {
-        let tools = chat.tools.iter().map(|it| json!({ "name": it.name, "description": it.description, "input_schema": it.schema }));
+        let tools = chat.tools.iter().map(|tool| json!({ "name": tool.name, "description": tool.description, "input_schema": tool.schema }));
         body["tools"] = tools.collect();
     }
     body

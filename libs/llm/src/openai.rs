@@ -36,9 +36,10 @@ pub(crate) fn body(chat: &Chat, model: &str, max_output: u64) -> Value {
     });
     if !chat.tools.is_empty() {
         let functions = chat.tools.iter().map(
-            |it| json!({ "name": it.name, "description": it.description, "parameters": it.schema }),
+            |tool| json!({ "name": tool.name, "description": tool.description, "parameters": tool.schema }),
         );
-        body["tools"] = functions.map(|it| json!({ "type": "function", "function": it })).collect();
+        body["tools"] =
+            functions.map(|function| json!({ "type": "function", "function": function })).collect();
     }
     body
 }

@@ -48,7 +48,9 @@ pub async fn follow(view: ClusterView, grace: Duration) {
             scanned = Arc::downgrade(&progress);
             failures = progress.values().filter_map(failing).collect();
         }
-        sources.extend(failures.iter().filter(|it| registrations.contains_key(&it.repo)).cloned());
+        sources.extend(
+            failures.iter().filter(|source| registrations.contains_key(&source.repo)).cloned(),
+        );
         sources.retain(|source| now - source.since_ms >= to_ms(grace));
         {
             let mut unregistered = view.sources.unregistered.lock();

@@ -71,8 +71,11 @@ impl StoreFollower {
             for shard in sharding.all() {
                 let store = self.to.shard(sharding.generation, shard);
                 let head = if sharding == all.served() { store.head().await? } else { None };
-                let served: BTreeSet<_> =
-                    head.iter().flat_map(|head| &head.manifest.segments).map(|it| &it.id).collect();
+                let served: BTreeSet<_> = head
+                    .iter()
+                    .flat_map(|head| &head.manifest.segments)
+                    .map(|entry| &entry.id)
+                    .collect();
                 for listed in store.list_segments().await? {
                     if !served.contains(&listed.id) {
                         store.erase_segment(&listed.id).await?;

@@ -202,15 +202,20 @@ async fn restore_repositories(
     let mut registrations = snapshot.registrations.clone();
     if !wanted.frozen && is_source_store(from, snapshot).await? {
         registrations.extend(
-            read_all::<Registration>(from, u64::MAX).await?.into_iter().filter(|it| !it.removed),
+            read_all::<Registration>(from, u64::MAX)
+                .await?
+                .into_iter()
+                .filter(|registration| !registration.removed),
         );
     }
-    let by_name: BTreeMap<_, _> =
-        registrations.into_iter().map(|it| (it.name.clone(), it)).collect();
+    let by_name: BTreeMap<_, _> = registrations
+        .into_iter()
+        .map(|registration| (registration.name.clone(), registration))
+        .collect();
     let checkpoints: Vec<_> = snapshot
         .checkpoints
         .iter()
-        .map(|it| IngestCheckpoint { lost: true, ..it.clone() })
+        .map(|checkpoint| IngestCheckpoint { lost: true, ..checkpoint.clone() })
         .collect();
     write_all(to, checkpoints).await?;
     write_all(to, by_name.into_values().collect()).await
@@ -254,7 +259,7 @@ async fn restore_settings(
     }
     if is_own && !wanted.frozen {
         let mut connections = read_all::<Connection>(from, u64::MAX).await?;
-        connections.retain(|it| !it.removed && !it.declared);
+        connections.retain(|connection| !connection.removed && !connection.declared);
         write_all(to, connections).await?;
     } else {
         settings::restore_connections(restored, to).await?;
@@ -282,7 +287,7 @@ async fn register_again(
     registrations: Vec<Registration>,
 ) -> Result<Vec<String>, CodedError> {
     let mut names = Vec::new();
-    for mut registration in registrations.into_iter().filter(|it| !it.removed) {
+    for mut registration in registrations.into_iter().filter(|registration| !registration.removed) {
         // Retry on conflict, for example with a removal that has just finished.
         loop {
             let found = records.find_registration(&registration.name).await?;

@@ -13,7 +13,14 @@ const AT_ONCE: usize = 4;
 
 /// Returns the visible uploads.
 pub(crate) async fn read(store: &Store) -> Result<Vec<Upload>, CodedError> {
-    Ok(store.scip().uploads().await?.into_values().flatten().map(|it| (*it).clone()).collect())
+    Ok(store
+        .scip()
+        .uploads()
+        .await?
+        .into_values()
+        .flatten()
+        .map(|upload| (*upload).clone())
+        .collect())
 }
 
 /// Copies the parts that are missing from `to`. A damaged upload must not prevent the backup of the

@@ -53,7 +53,7 @@ impl ShardStore {
             };
             let is_lost = known.is_some_and(|known| {
                 known.version() > version
-                    || found.as_ref().is_some_and(|it| it.manifest.epoch < known.manifest.epoch)
+                    || found.as_ref().is_some_and(|head| head.manifest.epoch < known.manifest.epoch)
                     || known.version() == version && found.as_ref() != Some(&known)
             });
             if !is_lost {

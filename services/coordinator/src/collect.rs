@@ -74,7 +74,7 @@ pub(crate) async fn run(
 async fn follow_imports(collectors: &mut BTreeMap<String, Collector>, next_round: Instant) {
     while Instant::now() + DURING_IMPORTS < next_round {
         tokio::time::sleep(DURING_IMPORTS).await;
-        for (label, collector) in collectors.iter_mut().filter(|it| it.1.has_import_steps()) {
+        for (label, collector) in collectors.iter_mut().filter(|entry| entry.1.has_import_steps()) {
             collect(label, collector).await;
         }
     }

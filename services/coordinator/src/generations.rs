@@ -111,11 +111,11 @@ impl Jobs {
     /// Fails if switching to `to` would delay queries or omit results.
     async fn check_ready(&self, all: &Generations, to: &GenerationEntry) -> Result<(), CodedError> {
         let members = self.cluster().list::<Member>().await?;
-        if let Some(cold) = members.iter().map(|it| &it.value).find(|it| {
-            it.role() == Role::Query
-                && it.level > 0
-                && !it.draining
-                && !it.generations.contains(&to.generation)
+        if let Some(cold) = members.iter().map(|row| &row.value).find(|member| {
+            member.role() == Role::Query
+                && member.level > 0
+                && !member.draining
+                && !member.generations.contains(&to.generation)
         }) {
             return Err(not_ready(format!("{} has not loaded it yet", cold.id)));
         }
@@ -142,8 +142,11 @@ impl Jobs {
             }
         }
         let mut emitted = self.records.all_checkpoints().await?;
-        emitted.retain(|it| it.removed_at_ms == 0 && it.at_ms != 0);
-        match emitted.iter().find(|it| it.lost || Some(&it.log_id) != log_id.as_ref()) {
+        emitted.retain(|checkpoint| checkpoint.removed_at_ms == 0 && checkpoint.at_ms != 0);
+        match emitted
+            .iter()
+            .find(|checkpoint| checkpoint.lost || Some(&checkpoint.log_id) != log_id.as_ref())
+        {
             Some(lacking) => Err(not_ready(format!("it is missing changes from {}", lacking.name))),
             None => Ok(()),
         }

@@ -208,7 +208,7 @@ impl Coordinator {
                     sharding,
                     is_restored: all
                         .entry(sharding.generation)
-                        .is_some_and(|it| it.restored_as_of_ms != 0),
+                        .is_some_and(|head| head.restored_as_of_ms != 0),
                     level: all.required_level(sharding.generation),
                     term: leadership.term(),
                     guard: leadership.guard(),
@@ -250,7 +250,8 @@ impl Coordinator {
             }
             // A draining indexer may already have left.
             let now = members.rows();
-            let takers = now.values().filter(|it| it.role() == Role::Indexer && !it.draining);
+            let takers =
+                now.values().filter(|member| member.role() == Role::Indexer && !member.draining);
             if takers.count() >= assigned.num_indexers {
                 tokio::time::sleep(DEBOUNCE).await;
             }

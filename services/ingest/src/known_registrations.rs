@@ -62,7 +62,12 @@ mod tests {
     }
 
     fn names(known: &KnownRegistrations, keys: &[&str]) -> String {
-        known.with_keys(keys).iter().map(|it| it.name.as_str()).collect::<Vec<_>>().join(" ")
+        known
+            .with_keys(keys)
+            .iter()
+            .map(|registration| registration.name.as_str())
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 
     #[test]

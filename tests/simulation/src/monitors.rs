@@ -59,8 +59,8 @@ pub async fn add_monitor() -> anyhow::Result<()> {
 pub fn note_push(repository: &Repository) {
     let mut world = world();
     let checkpoint: Option<IngestCheckpoint> = record(&world.etcd, &format!("ingest/{WATCHED}"));
-    let is_imported =
-        checkpoint.is_some_and(|it| it.at_ms > 0) || !world.commits.expected.is_empty();
+    let is_imported = checkpoint.is_some_and(|checkpoint| checkpoint.at_ms > 0)
+        || !world.commits.expected.is_empty();
     if repository.name == WATCHED && is_imported {
         world.commits.expected.extend(repository.commits.last().cloned());
     }
@@ -76,7 +76,8 @@ pub fn start(process: &Process, node: Arc<QueryNode>) {
             let found = Searcher::new(&node.root())
                 .search_auxiliary("type:commit count:all", SearchOptions::default())
                 .await;
-            let commits = found.unwrap_or_default().files.into_iter().map(|it| it.commit).collect();
+            let commits =
+                found.unwrap_or_default().files.into_iter().map(|file| file.commit).collect();
             world().commits.searched.insert(id.clone(), commits);
         }
     });
@@ -95,8 +96,14 @@ pub fn check_settled(world: &World, repositories: &[Repository]) -> Result<(), V
     {
         return Err(violation!(I17, "commit {commit} has the unexpected events {ids:?}"));
     }
-    let wanted: BTreeSet<_> = repositories.iter().flat_map(|it| it.commits.clone()).collect();
-    for node in world.machines.iter().filter(|it| it.role == Role::Query).map(|it| it.id()) {
+    let wanted: BTreeSet<_> =
+        repositories.iter().flat_map(|repository| repository.commits.clone()).collect();
+    for node in world
+        .machines
+        .iter()
+        .filter(|machine| machine.role == Role::Query)
+        .map(|machine| machine.id())
+    {
         let found = searched.get(&node).cloned().unwrap_or_default();
         if found != wanted {
             return Err(violation!(

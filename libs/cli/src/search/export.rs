@@ -53,7 +53,8 @@ pub(super) async fn run(
     while let Some(piece) = bytes.next().await {
         let piece = piece.map_err(|error| api.connection_error(&error))?;
         let events = parser.push(&piece);
-        let text: Result<String, ApiError> = events.iter().map(|it| export.encode(it)).collect();
+        let text: Result<String, ApiError> =
+            events.iter().map(|event| export.encode(event)).collect();
         match write_out(&text?) {
             Ok(()) => {}
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {

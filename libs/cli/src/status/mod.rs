@@ -96,7 +96,8 @@ fn print_all(status: &StatusBody) {
     section("members", &members(status));
     let generation = Some(status.generation).filter(|number| *number > 1);
     section(
-        &generation.map_or_else(|| "shards".to_owned(), |it| format!("shards of generation {it}")),
+        &generation
+            .map_or_else(|| "shards".to_owned(), |number| format!("shards of generation {number}")),
         &shards(status),
     );
     print_section("repositories", &repositories::lines(&status.repositories, status.num_omitted));

@@ -58,11 +58,14 @@ impl Cluster {
         monitor: &Monitor,
     ) -> Result<Vec<(Event, bool)>, CodedError> {
         // An event moves from the queue to the log, so this order misses none.
-        let queued =
-            self.list_for::<QueuedEvent>(monitor).await?.into_iter().filter_map(|it| it.event);
+        let queued = self
+            .list_for::<QueuedEvent>(monitor)
+            .await?
+            .into_iter()
+            .filter_map(|queued| queued.event);
         let logged = self.list_for::<Event>(monitor).await?.into_iter();
         let mut all: Vec<_> =
-            logged.map(|it| (it, false)).chain(queued.map(|it| (it, true))).collect();
+            logged.map(|event| (event, false)).chain(queued.map(|event| (event, true))).collect();
         let mut seen = std::collections::BTreeSet::new();
         all.retain(|(event, _)| is_event_of(monitor, event) && seen.insert(event.id.clone()));
         all.sort_by_key(|(event, _)| std::cmp::Reverse(event.at_ms));

@@ -68,7 +68,8 @@ async fn trim_logs(cluster: &Cluster, needed: &BTreeSet<String>) -> Result<(), C
 
 fn expired(mut events: Vec<Event>, now_ms: i64) -> Vec<Event> {
     // Withheld events come last, so that they never displace events that the owner can see.
-    events.sort_by_cached_key(|it| (it.monitor.clone(), it.withheld, Reverse(it.at_ms)));
+    events
+        .sort_by_cached_key(|event| (event.monitor.clone(), event.withheld, Reverse(event.at_ms)));
     let numbered =
         events.chunk_by(|a, b| a.monitor == b.monitor).flat_map(|log| log.iter().enumerate());
     let old = numbered.filter(|(number, event)| {

@@ -95,8 +95,8 @@ impl Replicator {
             && self
                 .newest_version::<Registration>(id)
                 .await?
-                .and_then(|it| it.1)
-                .is_some_and(|it| !it.removed)
+                .and_then(|backup| backup.1)
+                .is_some_and(|registration| !registration.removed)
         {
             return Ok(()); // stale removal from a coordination backup; the leader restores the renewal
         }

@@ -37,7 +37,8 @@ impl CopyRule {
     /// The higher number wins, so a primary that was restored from a backup undoes no revocation.
     pub(crate) const fn numbered<R: Replicated>() -> Self {
         let resolve: fn(&Bytes, &Bytes) -> Option<Bytes> = |own, primary| {
-            let number = |value: &Bytes| R::decode(value.clone()).map_or(0, |it| it.number());
+            let number =
+                |value: &Bytes| R::decode(value.clone()).map_or(0, |record| record.number());
             (number(primary) >= number(own)).then(|| primary.clone())
         };
         Self { prefix: R::PREFIX, backup: Some(R::KIND), is_merged: false, resolve }

@@ -147,10 +147,12 @@ impl Snapshot {
         for (number, (part, units)) in of_parts.iter().enumerate() {
             let (mut of_part, mut shows) = (Vec::new(), query.branch.map(|name| part.shows(name)));
             add_candidates((number, part), units, query, &scorer, &mut of_part);
-            of_part.retain(|it| query.repo.is_none_or(|repo| repo == facts(part, it.doc).repo));
-            of_part.retain(|it| shows.as_mut().is_none_or(|shows| shows(it.doc)));
+            of_part.retain(|candidate| {
+                query.repo.is_none_or(|repo| repo == facts(part, candidate.doc).repo)
+            });
+            of_part.retain(|candidate| shows.as_mut().is_none_or(|shows| shows(candidate.doc)));
             let mut is_allowed = is_allowed(part, origin);
-            candidates.extend(of_part.into_iter().filter(|it| is_allowed(it.doc)));
+            candidates.extend(of_part.into_iter().filter(|candidate| is_allowed(candidate.doc)));
         }
         let mut candidates = LazySorted::new(candidates, |a: &Candidate<'_>, b: &Candidate<'_>| {
             let place = |of: &Candidate<'_>| (of.part_number, of.doc);
@@ -159,7 +161,9 @@ impl Snapshot {
         let finder = memmem::Finder::new(query.name);
         let mut defined = vec![None; of_parts.len()];
         let request = |batch: &[Candidate<'_>]| {
-            batch.iter().for_each(|it| it.part.segment.request_with_marks(it.doc));
+            batch
+                .iter()
+                .for_each(|candidate| candidate.part.segment.request_with_marks(candidate.doc));
         };
         let (mut looked_at, mut held) = (0usize, 0usize);
         while let Some(candidate) = candidates.next_with_read_ahead(request) {

@@ -152,7 +152,7 @@ impl Segment {
             let mut found = self.content_grams.units_outside_ascii(MAX_POSTINGS_OUTSIDE_ASCII)?;
             if let Some(found) = &mut found {
                 let has_no_trigram = |block: &u32| self.blocks.range(*block).len() < 3;
-                (0..self.blocks.num()).filter(has_no_trigram).for_each(|it| found.insert(it));
+                (0..self.blocks.num()).filter(has_no_trigram).for_each(|block| found.insert(block));
             }
             self.outside_ascii.get_or_init(|| found);
         }

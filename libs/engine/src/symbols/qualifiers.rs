@@ -49,7 +49,8 @@ impl QualifierChecker {
             // A constructor has its type's name, and the same container as the other members.
             let is_outer = |it: &&DefinitionLocation| it.container != Some(number);
             let all = self.definitions(segment, container, place.doc)?;
-            let (before, after) = all.split_at(all.partition_point(|it| it.start < member.start));
+            let (before, after) =
+                all.split_at(all.partition_point(|symbol| symbol.start < member.start));
             let Some(outer) = before.iter().rev().chain(after).find(is_outer) else { break };
             member = *outer;
         }
@@ -123,7 +124,7 @@ impl QualifierChecker {
                 unknown.insert(found.map(|(_, places)| places).unwrap_or_default())
             }
         };
-        let start = all.partition_point(|it| it.doc < doc);
-        Ok(&all[start..all.partition_point(|it| it.doc <= doc).max(start)])
+        let start = all.partition_point(|symbol| symbol.doc < doc);
+        Ok(&all[start..all.partition_point(|symbol| symbol.doc <= doc).max(start)])
     }
 }

@@ -20,7 +20,7 @@ fn snapshots(folder: &Path, seen: &str, hidden: &[String]) -> [Snapshot; 2] {
         builder.put(&key("seen", "a.txt"), vec![doc(seen, &["main"])]).unwrap();
     });
     let whole = Snapshot::new(vec![Segment::open(&built.path).unwrap()]).unwrap();
-    let masked = whole.masked(|it| it.mask(|name| name == "seen").map(Arc::new)).unwrap();
+    let masked = whole.masked(|part| part.mask(|name| name == "seen").map(Arc::new)).unwrap();
     [whole, masked]
 }
 
@@ -87,7 +87,9 @@ fn a_narrow_mask_answers_as_an_index_of_its_own_however_often_it_is_asked() {
             }
         });
         let whole = Snapshot::new(vec![Segment::open(&built.path).unwrap()]).unwrap();
-        whole.masked(|it| it.mask(|name| ["r007", "r090"].contains(&name)).map(Arc::new)).unwrap()
+        whole
+            .masked(|part| part.mask(|name| ["r007", "r090"].contains(&name)).map(Arc::new))
+            .unwrap()
     };
     let (among_others, alone) = (masked("all", (0..120).collect()), masked("own", vec![7, 90]));
     let queries = [
@@ -105,7 +107,7 @@ fn a_narrow_mask_answers_as_an_index_of_its_own_however_often_it_is_asked() {
     for query in queries.iter().cycle().take(4 * queries.len()) {
         let [ours, theirs] = [&among_others, &alone].map(|snapshot| {
             let found = search_with(snapshot, query, &SearchOptions::default());
-            (lines(&found), found.files.iter().map(|it| it.score).collect::<Vec<_>>())
+            (lines(&found), found.files.iter().map(|file| file.score).collect::<Vec<_>>())
         });
         assert!(!ours.0.is_empty() && ours == theirs, "{query}");
     }

@@ -135,7 +135,7 @@ impl Client {
         let (mut ids, mut names) = (HashSet::new(), HashSet::new());
         listing
             .repositories
-            .retain(|it| ids.insert(it.host_id.clone()) && names.insert(it.name.clone()));
+            .retain(|repo| ids.insert(repo.host_id.clone()) && names.insert(repo.name.clone()));
         listing
     }
 
@@ -151,13 +151,16 @@ impl Client {
             return Ok(None);
         }
         let users = [host.map_or("", |host| host.git_user(&self.settings.for_host())), &given.user];
-        let user = users.into_iter().find(|it| !it.is_empty()).unwrap_or("oauth2");
+        let user = users.into_iter().find(|user| !user.is_empty()).unwrap_or("oauth2");
         Ok(self.token().await?.map(|token| (user.to_owned(), token)))
     }
 
     /// Returns a hash of the secret, which is used to detect rotation.
     pub async fn secret_hash(&self) -> Option<ContentHash> {
-        token::secret(&self.settings.given).await.ok()?.map(|it| ContentHash::of(it.as_bytes()))
+        token::secret(&self.settings.given)
+            .await
+            .ok()?
+            .map(|token| ContentHash::of(token.as_bytes()))
     }
 
     /// Creates or updates an organisation's or group's webhook for `url`. Returns true if there
@@ -168,7 +171,10 @@ impl Client {
         url: &str,
         secret: &str,
     ) -> Result<bool, HostError> {
-        let hook = self.remote.as_ref().and_then(|it| Some((it, it.host.hook(org, url, secret)?)));
+        let hook = self
+            .remote
+            .as_ref()
+            .and_then(|remote| Some((remote, remote.host.hook(org, url, secret)?)));
         let by_hand = || {
             HostError::new(
                 Code::BadRequest,
@@ -204,7 +210,9 @@ impl Client {
             let answer = self.send(remote, &page, Request::default()).await?;
             let body = answer.json();
             let mut hooks = body.get("values").unwrap_or(&body).as_array().into_iter().flatten();
-            if let Some(hook) = hooks.find(|it| it["url"] == url || it["config"]["url"] == url) {
+            if let Some(hook) =
+                hooks.find(|hook| hook["url"] == url || hook["config"]["url"] == url)
+            {
                 return Ok(api::parse_id(hook.get("uuid").unwrap_or(&hook["id"])));
             }
             let Some(next) = body["next"].as_str().map(str::to_owned).or(answer.next_link()) else {
@@ -231,8 +239,10 @@ impl Client {
         url: &Url,
         request: Request<'_>,
     ) -> Result<Answer, HostError> {
-        let authorization =
-            self.token().await?.map(|it| remote.host.authorization(&self.settings.given.user, &it));
+        let authorization = self
+            .token()
+            .await?
+            .map(|token| remote.host.authorization(&self.settings.given.user, &token));
         let answer = remote.http.send(url, Request { authorization, ..request }).await;
         if answer.as_ref().is_err_and(|error| error.fault.code == Code::HostRefused) {
             self.installation.forget().await;

@@ -71,68 +71,69 @@ fn check(expected: &str, change: impl FnOnce(&mut Case)) {
         ..Default::default()
     };
     let mut case = Case { listed: (0..20).map(one).collect(), ..Case::default() };
-    case.known = case.plan().into_iter().map(|it| (it.name, it.wanted.unwrap())).collect();
+    case.known =
+        case.plan().into_iter().map(|change| (change.name, change.wanted.unwrap())).collect();
     change(&mut case);
-    let changes = case.plan().into_iter().filter(|it| it.action != Action::Keep);
+    let changes = case.plan().into_iter().filter(|change| change.action != Action::Keep);
     let changes: Vec<_> =
-        changes.map(|it| format!("{} {}", it.action.name(), &it.name[4..])).collect();
+        changes.map(|change| format!("{} {}", change.action.name(), &change.name[4..])).collect();
     assert_eq!(changes.join(", "), expected);
 }
 
 #[test]
 fn a_removal_needs_two_complete_listings() {
-    check("wait 0", |it| it.without(1).is_second = false);
-    check("remove 0", |it| it.without(1).is_second = true);
-    check("", |it| it.without(1).is_partial = true);
-    check("", |it| (it.without(20).is_partial, it.is_allowed) = (true, true));
-    check("wait 0", |it| it.listed[0].excluded_by = Some("exclude.archived".into()));
+    check("wait 0", |case| case.without(1).is_second = false);
+    check("remove 0", |case| case.without(1).is_second = true);
+    check("", |case| case.without(1).is_partial = true);
+    check("", |case| (case.without(20).is_partial, case.is_allowed) = (true, true));
+    check("wait 0", |case| case.listed[0].excluded_by = Some("exclude.archived".into()));
 }
 
 #[test]
 fn removing_more_than_a_tenth_needs_confirmation() {
-    check("remove 0, remove 1", |it| it.without(2).is_allowed = false);
-    check("hold 0, hold 1, hold 2", |it| it.without(3).is_allowed = false);
-    check("remove 0, remove 1, remove 2", |it| it.without(3).is_allowed = true);
-    check("remove 0, remove 1, remove 2", |it| it.without(3).new_org = Some("other"));
-    check("hold 0, hold 1, hold 2", |it| it.without(3).new_org = Some("o"));
+    check("remove 0, remove 1", |case| case.without(2).is_allowed = false);
+    check("hold 0, hold 1, hold 2", |case| case.without(3).is_allowed = false);
+    check("remove 0, remove 1, remove 2", |case| case.without(3).is_allowed = true);
+    check("remove 0, remove 1, remove 2", |case| case.without(3).new_org = Some("other"));
+    check("hold 0, hold 1, hold 2", |case| case.without(3).new_org = Some("o"));
 }
 
 #[test]
 fn path_globs_of_the_connection_update_its_registrations() {
-    check("update 0", |it| {
-        it.listed.truncate(1);
-        it.known.retain(|name, _| name == "h/o/0");
-        it.exclude_paths = vec!["*.pem"];
-        let wanted = it.plan().remove(0).wanted.unwrap();
+    check("update 0", |case| {
+        case.listed.truncate(1);
+        case.known.retain(|name, _| name == "h/o/0");
+        case.exclude_paths = vec!["*.pem"];
+        let wanted = case.plan().remove(0).wanted.unwrap();
         assert_eq!(wanted.paths.unwrap().exclude, ["*.pem"]);
     });
 }
 
 #[test]
 fn rename_is_detected_by_id() {
-    check("rename 0", |it| it.listed[0].name = "h/o/new".into());
-    check("update 0", |it| it.listed[0].host_id = "h/recreated".into());
-    check("update 0, update 1", |it| {
-        (it.listed[0].name, it.listed[1].name) = ("h/o/1".into(), "h/o/0".into())
+    check("rename 0", |case| case.listed[0].name = "h/o/new".into());
+    check("update 0", |case| case.listed[0].host_id = "h/recreated".into());
+    check("update 0, update 1", |case| {
+        (case.listed[0].name, case.listed[1].name) = ("h/o/1".into(), "h/o/0".into())
     });
-    check("", |it| it.listed[0].facts.rank = Some(110));
+    check("", |case| case.listed[0].facts.rank = Some(110));
 }
 
 #[test]
 fn deleted_or_private_repository_is_hidden_at_once() {
-    check("hide 0", |it| it.listed[0].excluded_by = Some("exclude.private".into()));
-    check("hide 0", |it| it.hide(true).is_partial = true);
-    check("skip 0", |it| drop(it.hide(false).known.pop_first()));
-    check("add 0", |it| {
-        it.hide(false).known.pop_first();
-        it.listed[0].facts.public = Some(false);
+    check("hide 0", |case| case.listed[0].excluded_by = Some("exclude.private".into()));
+    check("hide 0", |case| case.hide(true).is_partial = true);
+    check("skip 0", |case| drop(case.hide(false).known.pop_first()));
+    check("add 0", |case| {
+        case.hide(false).known.pop_first();
+        case.listed[0].facts.public = Some(false);
     });
 }
 
 #[test]
 fn registrations_from_other_sources_are_not_changed() {
-    check("skip 0", |it| it.known.get_mut("h/o/0").unwrap().connection.clear());
-    check("", |it| it.without(1).known.get_mut("h/o/0").unwrap().connection = "other".into());
+    check("skip 0", |case| case.known.get_mut("h/o/0").unwrap().connection.clear());
+    check("", |case| case.without(1).known.get_mut("h/o/0").unwrap().connection = "other".into());
 }
 
 #[test]

@@ -138,7 +138,8 @@ pub(super) fn within(text: &str) -> Vec<String> {
     let address = words.filter(|word| word.contains("://")).find(|word| location(word).is_some());
     static CONTEXT: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(OF_CONTEXT).ok());
     let text = without_drives(text);
-    let text = CONTEXT.as_ref().map_or(Cow::from(&*text), |it| it.replace(&text, "$path:$line "));
+    let text =
+        CONTEXT.as_ref().map_or(Cow::from(&*text), |regex| regex.replace(&text, "$path:$line "));
     let path = REGEX.iter().flat_map(|regex| regex.captures_iter(&text)).find_map(|found| {
         let path = found["path"].trim_start_matches(AROUND);
         let is_server = path.starts_with("//") && path.matches('/').count() == 2;

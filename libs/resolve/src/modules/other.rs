@@ -62,7 +62,8 @@ impl Session<'_> {
         let mut may_be_indexed = candidates.len() > MAX_CANDIDATE_FILES;
         for file in self.files_with(candidates) {
             let declared = declared_package(&file);
-            let is_top_level = |def: &Symbol| def.owner().is_none_or(|it| it.kind == Kind::Module);
+            let is_top_level =
+                |def: &Symbol| def.owner().is_none_or(|owner| owner.kind == Kind::Module);
             let found = Meaning::symbols(named(&file, query.name).filter(is_top_level));
             if declared == package && found.is_found() {
                 return found;

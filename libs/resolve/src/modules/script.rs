@@ -229,12 +229,12 @@ impl Session<'_> {
         let Query { from, name, .. } = query;
         let mut found = self.candidates(name, Some(&from.id.repo), &from.id, from);
         found.retain(|found| {
-            found.container.as_deref().is_none_or(|it| GLOBAL_OBJECTS.contains(&it))
+            found.container.as_deref().is_none_or(|container| GLOBAL_OBJECTS.contains(&container))
         });
         self.files_with(found.clone()).any(|file| {
-            let lines = found.iter().filter(|it| it.file == file.id);
+            let lines = found.iter().filter(|target| target.file == file.id);
             let mut lines =
-                lines.filter_map(|it| Some(file.line(file.name_at(it.position)?.start)));
+                lines.filter_map(|target| Some(file.line(file.name_at(target.position)?.start)));
             !is_module(&file) && !file.named_in(FILE_SCOPE, name).is_empty()
                 || lines.any(|line| {
                     GLOBAL_OBJECTS.iter().any(|of| line.contains(&format!("{of}.{name}")))

@@ -41,7 +41,7 @@ pub fn encode_response(
         let files = Arc::new(answer.files);
         let mut parts = split_by_size(&files).into_iter();
         let is_light =
-            parts.as_slice().iter().map(|it| it.num_bytes).sum::<usize>() <= BYTES_IN_TASK;
+            parts.as_slice().iter().map(|part| part.num_bytes).sum::<usize>() <= BYTES_IN_TASK;
         let own = if is_light { parts.next() } else { None };
         let start = |part: Part| {
             let files = files.clone();
@@ -266,7 +266,8 @@ fn write_escape(byte: u8, json: &mut Vec<u8>) {
         0x08 => json.extend_from_slice(b"\\b"),
         0x0c => json.extend_from_slice(b"\\f"),
         _ => {
-            let digits = [byte >> 4, byte & 15].map(|it| b"0123456789abcdef"[usize::from(it)]);
+            let digits =
+                [byte >> 4, byte & 15].map(|digit| b"0123456789abcdef"[usize::from(digit)]);
             json.extend_from_slice(b"\\u00");
             json.extend_from_slice(&digits);
         }
@@ -323,8 +324,8 @@ mod tests {
         for Line { number, text, ranges, cut } in &file.lines {
             packed.text += text;
             let head = [*number as usize, text.len(), 2 * ranges.len() + usize::from(*cut)];
-            packed.layout.extend(head.map(|it| it as u32));
-            packed.layout.extend(ranges.iter().flat_map(|it| [it.start, it.end]));
+            packed.layout.extend(head.map(|number| number as u32));
+            packed.layout.extend(ranges.iter().flat_map(|range| [range.start, range.end]));
         }
         FileMatch { lines: Vec::new(), packed_lines: Some(packed), ..file.clone() }
     }

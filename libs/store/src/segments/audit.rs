@@ -16,7 +16,8 @@ impl ShardStore {
         } else {
             Vec::new()
         };
-        let sizes: HashMap<_, _> = listed.into_iter().map(|it| (it.location, it.size)).collect();
+        let sizes: HashMap<_, _> =
+            listed.into_iter().map(|object| (object.location, object.size)).collect();
         let mut missing = Vec::new();
         for entry in entries {
             let is_listed =

@@ -53,7 +53,8 @@ impl Jobs {
     /// Runs all queues until dropped.
     pub async fn run(&self) {
         join_all(
-            [Queue::Generations, Queue::Restores, Queue::Snapshots].map(|it| self.run_queue(it)),
+            [Queue::Generations, Queue::Restores, Queue::Snapshots]
+                .map(|queue| self.run_queue(queue)),
         )
         .await;
     }
@@ -106,10 +107,10 @@ impl Jobs {
         }
         (job.bytes_done, job.bytes_total) = progress.bytes();
         (job.ended_at_ms, job.outcome) = (now_ms(), result.clone().ok());
-        job.failure = result.err().map(|it| Failure {
-            code: it.code.to_string(),
-            message: it.message,
-            hint: it.hint,
+        job.failure = result.err().map(|fault| Failure {
+            code: fault.code.to_string(),
+            message: fault.message,
+            hint: fault.hint,
         });
         self.save(&job).await
     }

@@ -132,7 +132,10 @@ pub(super) async fn announce(
     let known = cluster.list::<Published>().await?;
     for link in links {
         let manifest = &link.manifest;
-        let hint = notification(manifest, primary.iter().find(|it| it.shard == manifest.shard.0));
+        let hint = notification(
+            manifest,
+            primary.iter().find(|position| position.shard == manifest.shard.0),
+        );
         if !known.iter().any(|known| known.value == hint) {
             cluster.put_guarded(&hint, Expect::Any, jobs.guard.clone()).await?;
         }

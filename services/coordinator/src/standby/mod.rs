@@ -160,7 +160,7 @@ async fn pending_purges(jobs: &Jobs, feed: &StandbyFeed) -> Result<Vec<PurgeOrde
         return Ok(Vec::new());
     }
     let orders = jobs.cluster().list::<PurgeOrder>().await?.into_iter();
-    let done: BTreeMap<_, _> = orders.map(|it| (it.value.repository, it.value.number)).collect();
+    let done: BTreeMap<_, _> = orders.map(|row| (row.value.repository, row.value.number)).collect();
     let is_pending = |order: &&PurgeOrder| done.get(&order.repository) != Some(&order.number);
     Ok(feed.purges.iter().filter(is_pending).cloned().collect())
 }

@@ -103,7 +103,8 @@ impl Jobs {
         stream::iter(deletions).buffer_unordered(AT_ONCE).try_collect::<Vec<_>>().await?;
         let shards: Vec<_> =
             served.all().map(|shard| self.backups.store.shard(served.generation, shard)).collect();
-        let moves: Vec<_> = shards.iter().map(|it| it.adopt_stream(log_id, now_ms())).collect();
+        let moves: Vec<_> =
+            shards.iter().map(|shard| shard.adopt_stream(log_id, now_ms())).collect();
         let links: Vec<_> = stream::iter(moves).buffer_unordered(AT_ONCE).try_collect().await?;
         announce(self, served.generation, &links, &[]).await
     }

@@ -51,7 +51,7 @@ impl State {
 
     async fn try_load(&self, jobs: &Jobs) -> Result<(), CodedError> {
         let backup = read_all::<StandbyState>(&jobs.backups.store, u64::MAX).await?.pop();
-        let stored = jobs.cluster().get::<StandbyState>(STATE_ID).await?.map(|it| it.value);
+        let stored = jobs.cluster().get::<StandbyState>(STATE_ID).await?.map(|row| row.value);
         let newest = backup.into_iter().chain(stored).max_by_key(|state| state.number);
         let state = newest.unwrap_or_default();
         jobs.cluster().put_guarded(&state, Expect::Any, jobs.guard.clone()).await?;

@@ -52,7 +52,8 @@ impl Verified {
         every: Duration,
     ) -> Vec<&'a SegmentEntry> {
         let mut verified = self.at.lock();
-        verified.retain(|id, _| entries.iter().any(|it| it.id == *id) && !damaged.contains(id));
+        verified
+            .retain(|id, _| entries.iter().any(|entry| entry.id == *id) && !damaged.contains(id));
         let mut due = entries.to_vec();
         due.retain(|entry| verified.get(&entry.id).is_none_or(|at| at.elapsed() >= every));
         due.sort_by_key(|entry| verified.get(&entry.id).copied());
@@ -276,7 +277,10 @@ impl Worker {
         // manifest as healthy before it sees the request.
         let mut requests = self.rebuild_requests.clone();
         let seen = async {
-            while requests.rows().get(&shard_key(self.shard.0)).is_none_or(|it| it.number < number)
+            while requests
+                .rows()
+                .get(&shard_key(self.shard.0))
+                .is_none_or(|request| request.number < number)
             {
                 requests.changed().await;
             }
@@ -325,7 +329,7 @@ async fn still_needed(
     if !entries.is_empty() {
         let head = store.head().await?;
         let lasting = head.as_ref().map_or_else(Vec::new, |head| lasting_segments(&head.manifest));
-        entries.retain(|entry| lasting.iter().any(|it| it.id == entry.id));
+        entries.retain(|entry| lasting.iter().any(|kept| kept.id == entry.id));
     }
     Ok(entries)
 }

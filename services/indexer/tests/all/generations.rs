@@ -125,7 +125,7 @@ async fn new_shards_start_from_old_segments_and_resume_at_their_position() -> Re
     let mut paths = Vec::new();
     for shard in 0..2 {
         let (_, served) = second_at(&fixture, shard, end).await?;
-        assert!(served.segments().all(|it| it.tokenizer() == Tokenizer::Cjk));
+        assert!(served.segments().all(|segment| segment.tokenizer() == Tokenizer::Cjk));
         for doc in served.documents() {
             paths.push(doc?.key.path);
         }

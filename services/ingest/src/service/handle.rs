@@ -90,12 +90,22 @@ impl IngestHandle {
         is_wanted: impl Fn(&Registration) -> bool,
     ) -> Vec<Registration> {
         let registrations = self.shared.registrations.lock();
-        registrations.with_keys(keys).into_iter().filter(|it| is_wanted(it)).cloned().collect()
+        registrations
+            .with_keys(keys)
+            .into_iter()
+            .filter(|registration| is_wanted(registration))
+            .cloned()
+            .collect()
     }
 
     /// Counts the cached registrations that are not being removed.
     pub(crate) fn num_registered(&self) -> usize {
-        self.shared.registrations.lock().values().filter(|it| !it.removed).count()
+        self.shared
+            .registrations
+            .lock()
+            .values()
+            .filter(|registration| !registration.removed)
+            .count()
     }
 
     /// Subscribes to the latest progress of each repository that this process holds.

@@ -37,8 +37,10 @@ async fn handle_requests(records: &ClusterRecords, ingest: &IngestHandle) {
             {
                 tracing::debug!(repo = request.name, %error, "cannot delete a handled request");
             }
-            ingest
-                .kick(&request.name, Some(request.traceparent.clone()).filter(|it| !it.is_empty()));
+            ingest.kick(
+                &request.name,
+                Some(request.traceparent.clone()).filter(|parent| !parent.is_empty()),
+            );
         }
         handled = requests;
         table.changed().await;

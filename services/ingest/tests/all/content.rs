@@ -184,7 +184,7 @@ async fn diff_locates_redacted_additions_without_their_text() {
         let found: Vec<_> = file
             .redacted
             .iter()
-            .map(|it| (it.line, it.num_lines, it.secret_kind.as_str()))
+            .map(|redaction| (redaction.line, redaction.num_lines, redaction.secret_kind.as_str()))
             .collect();
         assert_eq!((file.omission(), &found[..]), (reason, expected), "{path}");
         assert!(!format!("{file:?}").contains("456"), "{file:?}");

@@ -30,7 +30,8 @@ fn diffs(fixture: &Fixture, repo: &Repo) -> String {
     let request = |revision| HistoryRequest { commit: id(repo, revision), ..Default::default() };
     format!(
         "{:?}",
-        ["HEAD~", "HEAD"].map(|it| read(fixture, HistoryPart::Diff, request(it)).unwrap())
+        ["HEAD~", "HEAD"]
+            .map(|revision| read(fixture, HistoryPart::Diff, request(revision)).unwrap())
     )
     .replace("secret_kind", "kind") // the name of a field is not a leak
 }
@@ -73,7 +74,7 @@ async fn filters_apply_to_both_sides_of_a_diff_and_to_the_message() {
     let shown = diffs(&fixture, &repo);
     assert!(!shown.contains("secr") && !shown.contains("private"), "{shown}");
     assert!(
-        ["-old ******", "+new ******", "two ******s"].iter().all(|it| shown.contains(it)),
+        ["-old ******", "+new ******", "two ******s"].iter().all(|text| shown.contains(text)),
         "{shown}"
     );
 }
@@ -108,8 +109,9 @@ async fn unindexed_commit_needs_its_full_id_and_a_dropped_commit_is_refused() {
         let (commit, base, heads) = (commit.into(), base.into(), vec![main.clone()]);
         read(&fixture, part, HistoryRequest { commit, base, heads, ..Default::default() })
     };
-    let resolve =
-        |rev: &str| ask(HistoryPart::Resolve, rev, "").unwrap().commits.pop().map(|it| it.id);
+    let resolve = |rev: &str| {
+        ask(HistoryPart::Resolve, rev, "").unwrap().commits.pop().map(|commit| commit.id)
+    };
     for suffix in ["", "^", "~1", "^0~"] {
         let revision = format!("{}{suffix}", &main[..7]);
         assert_eq!(resolve(&revision), Some(id(&repo, &revision)));

@@ -47,7 +47,7 @@ async fn paths_of_a_branch_are_listed_across_all_shards() {
         ),
     ] {
         let found = Lookups::new(&node.root()).paths(question.clone()).await.unwrap().found;
-        let paths: Vec<_> = found.into_iter().map(|it| it.path).collect();
+        let paths: Vec<_> = found.into_iter().map(|entry| entry.path).collect();
         assert_eq!(paths.join(" "), expected, "{question:?}");
     }
 }
@@ -67,8 +67,11 @@ async fn symbols_tab_accepts_any_query() {
     ] {
         let page = get(&node, &format!("/symbols?q={query}")).await;
         assert_eq!(page.status, StatusCode::OK, "{query}: {}", page.text);
-        let names =
-            page.text.split("data-result").skip(1).map(|it| it.split(['<', '>']).nth(3).unwrap());
+        let names = page
+            .text
+            .split("data-result")
+            .skip(1)
+            .map(|result| result.split(['<', '>']).nth(3).unwrap());
         assert_eq!(names.collect::<Vec<_>>().join(" "), expected, "{query}");
     }
 }

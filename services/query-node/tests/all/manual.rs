@@ -34,7 +34,9 @@ async fn every_link_in_the_manual_leads_to_a_file_and_an_anchor() {
         if path == "/docs" || path.ends_with(".md") {
             assert!(attribute_values(&got.text, "style").is_empty(), "{path} has inline styles");
             let links = ["href", "src"].map(|name| attribute_values(&got.text, name)).concat();
-            for link in links.iter().filter(|it| it.starts_with("/docs") || it.starts_with('#')) {
+            for link in
+                links.iter().filter(|link| link.starts_with("/docs") || link.starts_with('#'))
+            {
                 let (target, anchor) = link.split_once('#').unwrap_or((*link, ""));
                 let target = if target.is_empty() { path.as_str() } else { target };
                 anchors.insert((target.to_owned(), anchor.to_owned()));

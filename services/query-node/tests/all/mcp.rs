@@ -68,7 +68,7 @@ async fn any_host_but_only_configured_origins_are_accepted() {
     let list = async |node, origin| post(node, origin, "tools/list", json!({})).await;
     let tools = list(&closed, None).await.json()["result"]["tools"].clone();
     let read_only =
-        tools.as_array().unwrap().iter().filter(|it| it["annotations"]["readOnlyHint"] == true);
+        tools.as_array().unwrap().iter().filter(|tool| tool["annotations"]["readOnlyHint"] == true);
     assert_eq!(read_only.count(), 12);
     assert_eq!(
         list(&closed, Some("http://search.example.org")).await.status,

@@ -62,12 +62,13 @@ async fn draining_node_receives_no_new_requests() {
     let b = member(&corpus, &cluster, "b").await;
     eventually("both are warm, and a sees both", || async {
         let members = cluster.list::<Member>().await.unwrap();
-        members.iter().all(|it| !it.value.generations.is_empty()) && a.peers().members().len() == 2
+        members.iter().all(|row| !row.value.generations.is_empty())
+            && a.peers().members().len() == 2
     })
     .await;
     b.start_leaving();
     eventually("only a is left", || async {
-        a.peers().members().iter().map(|it| &it.id).eq(["a"])
+        a.peers().members().iter().map(|member| &member.id).eq(["a"])
     })
     .await;
     assert!(b.readiness().why_not().is_some());

@@ -273,7 +273,8 @@ async fn references_beyond_the_budget_are_name_matches_and_are_reported() {
         let uri = format!("/api/v1/references?repo=r&path=lib.py&line=1&col=5&timeout=200s&{more}");
         let answer = get(&node, &uri).await.json();
         let files = answer["files"].as_array().unwrap();
-        let resolved = files.iter().filter(|it| it["occurrences"][0]["certainty"] == "resolved");
+        let resolved =
+            files.iter().filter(|file| file["occurrences"][0]["certainty"] == "resolved");
         (
             files.len(),
             resolved.count(),
@@ -291,7 +292,7 @@ async fn related_language_is_found_behind_many_nearer_namesakes() {
     let corpus = Corpus::new();
     let paths: Vec<String> = (0..60).map(|n| format!("load{n}.py")).collect();
     let mut files: Vec<_> =
-        paths.iter().map(|it| ("r", it.as_str(), "def load(): pass\n")).collect();
+        paths.iter().map(|path| ("r", path.as_str(), "def load(): pass\n")).collect();
     files.extend([("r", "a.ex", ":store.load()\n"), ("other", "store.erl", "load() -> ok.\n")]);
     corpus.write(0, &files).await;
     let uri = "/api/v1/definitions?repo=r&path=a.ex&line=1&col=8&limit=1";
@@ -322,7 +323,7 @@ async fn unreadable_shard_is_reported_and_hides_no_library() {
     for route in ["definitions", "references", "implementations", "hover"] {
         let answer = get(&node, &format!("/api/v1/{route}?{at}")).await.json();
         let missing = answer["summary"]["missing"].as_array().unwrap();
-        assert!(missing.iter().any(|it| it["shard"] == 2), "{route}: {answer}");
+        assert!(missing.iter().any(|gap| gap["shard"] == 2), "{route}: {answer}");
         assert!(answer["summary"]["partial"] == true && answer["external"].is_null(), "{answer}");
     }
     for page in ["/name", "/part/hover"] {

@@ -35,7 +35,7 @@ fn with_cache(corpus: &Corpus, cache_bytes: u64) -> QueryConfig {
 fn cached(corpus: &Corpus, extension: &str) -> Vec<PathBuf> {
     let files = fs::read_dir(corpus.dir.path().join("cache/solo/g1/s0")).unwrap();
     let files = files.map(|file| file.unwrap().path());
-    files.filter(|path| path.extension().is_some_and(|it| it == extension)).collect()
+    files.filter(|path| path.extension().is_some_and(|found| found == extension)).collect()
 }
 
 fn allocated_bytes(files: &[PathBuf]) -> u64 {

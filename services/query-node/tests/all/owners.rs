@@ -39,7 +39,8 @@ async fn check_searches(node: &QueryNode) {
 
     let answer = get(node, "/api/v1/symbols?q=needle+owner:@core").await.json();
     let symbols = answer["symbols"].as_array().unwrap();
-    let files: Vec<_> = symbols.iter().map(|it| (text(&it["repo"]), text(&it["path"]))).collect();
+    let files: Vec<_> =
+        symbols.iter().map(|symbol| (text(&symbol["repo"]), text(&symbol["path"]))).collect();
     assert_eq!(files, [("shop", "b.rs")]);
 
     let streamed = get(node, "/api/v1/search/stream?q=needle+owner:@core&all").await.text;

@@ -42,7 +42,7 @@ impl LeafClient {
             if let Ok(reply) = tokio::time::timeout(PING, &mut reply).await {
                 return reply.map_err(|_| unreachable())?;
             }
-            if !world().machines.iter().any(|it| it.runs(&peer.id) && it.is_up()) {
+            if !world().machines.iter().any(|machine| machine.runs(&peer.id) && machine.is_up()) {
                 return Err(unreachable());
             }
         }

@@ -86,7 +86,7 @@ impl Search<'_> {
         let mut in_path: Vec<_> = question
             .occurrences(document.path_bytes())
             .iter()
-            .map(|it| (it.start, it.end))
+            .map(|span| (span.start, span.end))
             .collect();
         in_path.dedup();
         let mut file =
@@ -111,7 +111,7 @@ fn keep_best(parts: &mut Vec<Scored>, num: usize, minimum: f32) {
         (*docs, *scores) = docs.iter().zip(&*scores).filter(|(_, score)| **score > minimum).unzip();
     }
     let mut best = Queue::ranked(all, |_| {}).take(num).to_vec();
-    best.sort_unstable_by_key(|it| it.doc);
+    best.sort_unstable_by_key(|hit| hit.doc);
     for Candidate { part, doc, score, .. } in best {
         parts[part as usize].docs.push(doc);
         parts[part as usize].scores.push(score);

@@ -153,7 +153,10 @@ impl Submodules {
     /// Returns the repository of previously joined trees, or `None` if there is none. Blocking.
     pub fn trees(&self) -> Option<gix::ThreadSafeRepository> {
         let path = self.joined();
-        path.join("HEAD").is_file().then(|| GitRepo::open(&path, "").ok())?.map(|it| it.handle())
+        path.join("HEAD")
+            .is_file()
+            .then(|| GitRepo::open(&path, "").ok())?
+            .map(|repo| repo.handle())
     }
 
     /// Replaces the trees of `branches` with joined trees. Returns `None` if the repository has

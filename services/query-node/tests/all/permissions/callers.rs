@@ -121,7 +121,7 @@ async fn key_is_limited_to_its_owners_current_permissions() {
         get_as(&node, who, "/api/v1/keys").await.json()["keys"].as_array().unwrap().clone()
     };
     eventually("the use is noted", || async {
-        keys(ANN).await.iter().all(|it| it["used_at_ms"] != 0)
+        keys(ANN).await.iter().all(|key| key["used_at_ms"] != 0)
     })
     .await;
     let (bob, revoke) =
@@ -137,7 +137,9 @@ async fn key_is_limited_to_its_owners_current_permissions() {
     .await;
     let active = site.cluster.get::<ApiKey>(&all[4..12]).await.unwrap().unwrap().value;
     assert_eq!(get_as(&node, ADMIN, "DELETE /api/v1/people/ann").await.status, 200);
-    assert!(keys(ADMIN).await.iter().all(|it| it["state"] == "revoked" && it["made_by"] == "ann"));
+    assert!(
+        keys(ADMIN).await.iter().all(|key| key["state"] == "revoked" && key["made_by"] == "ann")
+    );
     // Simulate a crash before the key was revoked. Its owner then signs in again.
     site.put(&ApiKey { number: u64::MAX, ..active }).await;
     let later = new_key(&node, ANN, json!({"name": "later"})).await;
@@ -183,7 +185,7 @@ async fn a_reader_waits_only_for_tokens_of_their_own() {
         (&own["summary"]["shards"][0]["position"], &plain["summary"]["shards"][0]["position"]),
         (&json!(0), &json!(3))
     );
-    let [own, plain] = [&own, &plain].map(|it| text(&it["summary"]["version"]));
+    let [own, plain] = [&own, &plain].map(|answer| text(&answer["summary"]["version"]));
     assert_eq!(search(ANN, own).await.status, 200);
     assert_eq!(
         [search(ANN, plain).await.status, search(Who::Person("bob", "web"), own).await.status],
@@ -203,7 +205,7 @@ async fn cursor_is_valid_only_for_the_same_readable_repositories() {
         text(&answer["result"]["content"][0]["text"]).lines().next().unwrap().to_owned()
     };
     let (own, plain) = (page(ANN, "").await, page(ADMIN, "").await);
-    let [own, plain] = [&own, &plain].map(|it| it.split_once("cursor=").unwrap().1);
+    let [own, plain] = [&own, &plain].map(|link| link.split_once("cursor=").unwrap().1);
     for (who, cursor) in [(ANN, own), (Who::Person("bob", "web"), own), (ADMIN, plain)] {
         assert!(page(who, cursor).await.contains("2-2 shown"), "{who:?}");
     }
@@ -214,9 +216,10 @@ async fn cursor_is_valid_only_for_the_same_readable_repositories() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn public_access_requires_a_recent_listing_of_the_host() {
-    let (node, site) = node(|it| {
+    let (node, site) = node(|config| {
         drop(
-            it.access
+            config
+                .access
                 .grants
                 .insert("open".into(), Grant { everybody: true, public: true, ..Grant::default() }),
         )
@@ -253,7 +256,7 @@ async fn public_access_requires_a_recent_listing_of_the_host() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_user_has_a_separate_rate_limit() {
-    let (node, _site) = node(|it| it.access.access.requests_per_minute = 2).await;
+    let (node, _site) = node(|config| config.access.access.requests_per_minute = 2).await;
     let first = get_as(&node, ANN, "/api/v1/me").await;
     assert_eq!(first.headers["ratelimit-policy"], "\"default\";q=2;w=60");
     assert!(first.headers["ratelimit"].to_str().unwrap().starts_with("\"default\";r=1;t="));
@@ -308,7 +311,7 @@ async fn cross_site_browser_requests_are_rejected() {
 async fn audit_log_records_the_user_the_change_and_the_address() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let (node, _site) =
-        node(|it| it.access.access.audit_log = file.path().display().to_string()).await;
+        node(|config| config.access.access.audit_log = file.path().display().to_string()).await;
     let body = json!({"name": "surveyJS", "grant": grant("web", "**")});
     found(&node, ANN).await;
     ask(&node, ANN, "POST /api/v1/grants", &body).await;
@@ -319,11 +322,13 @@ async fn audit_log_records_the_user_the_change_and_the_address() {
     let lines: Vec<Value> = std::fs::read_to_string(&file)
         .unwrap()
         .lines()
-        .map(|it| serde_json::from_str(it).unwrap())
+        .map(|line| serde_json::from_str(line).unwrap())
         .collect();
     let told: Vec<_> = lines
         .iter()
-        .map(|it| ["who", "action", "outcome", "address"].map(|field| text(&it[field])).join(" "))
+        .map(|event| {
+            ["who", "action", "outcome", "address"].map(|field| text(&event[field])).join(" ")
+        })
         .collect();
     let change = |who, outcome| format!("{who} POST /api/v1/grants {outcome} 127.0.0.1");
     let stranger = "unknown GET /api/v1/search refused 127.0.0.1".to_owned();
@@ -345,7 +350,7 @@ async fn audit_log_records_the_user_the_change_and_the_address() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn query_log_stream_ends_with_its_credential() {
-    let (node, _site) = node(|it| it.query_log.live = true).await;
+    let (node, _site) = node(|config| config.query_log.live = true).await;
     let key = new_key(&node, ADMIN, json!({"name": "a", "scope": "admin"})).await;
     let revoke = async {
         eventually("the stream is open", || async {
@@ -388,7 +393,7 @@ async fn revocation_lost_by_coordination_is_restored() {
 async fn change_is_fully_audited_after_its_client_disconnects() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let (node, _site) =
-        node(|it| it.access.access.audit_log = file.path().display().to_string()).await;
+        node(|config| config.access.access.audit_log = file.path().display().to_string()).await;
     let (body, rest) = tokio::sync::mpsc::channel::<Result<String, std::io::Error>>(1);
     let request = request(ADMIN, "POST /api/v1/grants")
         .body(Body::from_stream(tokio_stream::wrappers::ReceiverStream::new(rest)));

@@ -151,11 +151,11 @@ async fn found(node: &QueryNode, who: Who<'_>) -> String {
     assert_ne!(answer["summary"]["partial"], true, "{answer}");
     let groups = answer["summary"]["groups"].as_array().into_iter().flatten();
     let names: Vec<_> =
-        groups.map(|it| support::text(&it["name"])).chain(answer["code"].as_str()).collect();
+        groups.map(|group| support::text(&group["name"])).chain(answer["code"].as_str()).collect();
     names.join(" ")
 }
 
 /// Reads a number from an environment variable.
 fn size(variable: &str, default: usize) -> usize {
-    std::env::var_os(variable).map_or(default, |it| it.to_string_lossy().parse().unwrap())
+    std::env::var_os(variable).map_or(default, |value| value.to_string_lossy().parse().unwrap())
 }

@@ -39,7 +39,7 @@ async fn hidden_dependency_stays_hidden_after_an_admin_has_resolved_it() {
         assert!(for_admin.contains("safe.go"), "{line}: {for_admin}");
         let for_ann = ask(&node, ann, &line, &body).await;
         assert_eq!(for_ann.status, 200, "{line}: {}", for_ann.text);
-        let leaks = ["safe.go", "combination"].iter().any(|it| for_ann.text.contains(it));
+        let leaks = ["safe.go", "combination"].iter().any(|secret| for_ann.text.contains(secret));
         assert!(!leaks, "{line}: {}", for_ann.text);
     }
     let found = ask(&node, ann, &format!("/api/v1/definitions?{at}"), &Value::Null).await.json();

@@ -67,7 +67,7 @@ async fn large_permission_set_reaches_other_nodes_and_cannot_be_forged() {
         .metadata_mut()
         .insert("authorization", format!("Bearer {}", text(&key["secret"])).parse().unwrap());
     let files = client.search(with_key).await.unwrap().into_inner().files;
-    assert_eq!(files.iter().map(|it| &*it.repo).collect::<Vec<_>>(), ["web/a"; 4]);
+    assert_eq!(files.iter().map(|file| &*file.repo).collect::<Vec<_>>(), ["web/a"; 4]);
 }
 
 /// A leaf that ignores permissions. It simulates an older release, or a bug if it also confirms the
@@ -146,7 +146,7 @@ async fn root_drops_and_reports_forbidden_results_from_a_leaf() {
         };
         eventually("the careless leaf is asked", is_asked).await;
         let files = ask(&node, ANN, "/api/v1/search?q=needle", &Value::Null).await.json();
-        assert_eq!(files_of(&files), [0, 1, 2, 3].map(|it| format!("web/a:f{it}.rs")));
+        assert_eq!(files_of(&files), [0, 1, 2, 3].map(|number| format!("web/a:f{number}.rs")));
         if confirms {
             let refused = ax_model::Code::ShardUnavailable.as_str();
             let is_refused = || async {
@@ -172,9 +172,9 @@ async fn without_coordination_only_the_admin_token_is_accepted() {
     eventually("it answers", || async { found(&node, ANN).await == "web/a" }).await;
     let registrations = site.cluster.table::<Registration>();
     registrations.loaded().await;
-    assert_eq!(registrations.lost_for().map(|it| it.is_zero()), Some(true));
+    assert_eq!(registrations.lost_for().map(|time| time.is_zero()), Some(true));
     site.embedded.close().await;
-    let is_lost = || async { registrations.lost_for().is_some_and(|it| it.as_secs() >= 1) };
+    let is_lost = || async { registrations.lost_for().is_some_and(|time| time.as_secs() >= 1) };
     eventually("the list of repositories has an age, too", is_lost).await;
     eventually("it refuses", || async { found(&node, ANN).await == "AX-A021" }).await;
     assert_eq!(

@@ -44,7 +44,7 @@ impl Side {
     async fn start(world: &World, repos: &[&Repo], has_two_nodes: bool) -> Self {
         let site = site_of(repos).await;
         let start = async |id| {
-            let history = Arc::new(Past(repos.iter().map(|it| it.name.clone()).collect()));
+            let history = Arc::new(Past(repos.iter().map(|repo| repo.name.clone()).collect()));
             let mut config = site.config(id, &world.grants);
             config.poll = Duration::from_secs(60);
             config.grpc = has_two_nodes.then(|| "127.0.0.1:0".parse().unwrap());
@@ -65,7 +65,8 @@ impl Side {
         let node = start("a").await;
         let members = site.cluster.table::<Member>();
         let are_warm = || async {
-            let warm = members.rows().values().filter(|it| !it.generations.is_empty()).count();
+            let warm =
+                members.rows().values().filter(|member| !member.generations.is_empty()).count();
             !has_two_nodes || warm == 2
         };
         eventually("both nodes have their shards", are_warm).await;

@@ -131,7 +131,7 @@ impl Dice {
 
     pub fn reader(&mut self, number: usize) -> Reader {
         let globs = |dice: &mut Self| {
-            OWNERS.iter().filter(|_| dice.is(0.5)).map(|it| format!("{it}/*")).collect()
+            OWNERS.iter().filter(|_| dice.is(0.5)).map(|owner| format!("{owner}/*")).collect()
         };
         Reader {
             name: format!("p{number}"),
@@ -196,7 +196,7 @@ impl Dice {
     /// Returns the request line and body of a random request.
     pub fn question(&mut self, world: &World) -> (String, Value) {
         let repo = &world.repos[self.0.random_range(0..world.repos.len())];
-        let path = repo.files.choose(&mut self.0).map_or("none.rs", |it| &it.2);
+        let path = repo.files.choose(&mut self.0).map_or("none.rs", |file| &file.2);
         let (query, name, word) =
             (self.query(repo), self.name(&WORDS), self.one(&[WORDS[0], WORDS[3], &repo.secret]));
         let part = self.one(&[&repo.name[..], &repo.name[4..], &repo.name[..3]]);
@@ -316,16 +316,16 @@ impl World {
     pub fn readable(&self, Reader { name, groups, at_host, key }: &Reader) -> Vec<&Repo> {
         let is_for = |it: &&Grant| {
             it.everybody
-                || it.users.iter().any(|it| it == name)
-                || it.groups.iter().any(|it| groups.contains(&&**it))
+                || it.users.iter().any(|user| user == name)
+                || it.groups.iter().any(|group| groups.contains(&&**group))
         };
         let gives = |grant: &Grant, repo: &Repo| {
             (repo.is_public || !grant.public)
-                && grant.connections.iter().all(|it| it == repo.connection)
+                && grant.connections.iter().all(|connection| connection == repo.connection)
                 && grant
                     .repositories
                     .iter()
-                    .all(|it| repo.name.starts_with(it.trim_end_matches('*')))
+                    .all(|glob| repo.name.starts_with(glob.trim_end_matches('*')))
         };
         let is_given = |repo: &&Repo| {
             self.grants.iter().filter(is_for).any(|grant| gives(grant, repo))
@@ -335,7 +335,7 @@ impl World {
         let globs = key.as_deref().unwrap_or_default();
         let is_reached = |repo: &&Repo| {
             globs.is_empty()
-                || globs.iter().any(|it| repo.name.starts_with(it.trim_end_matches('*')))
+                || globs.iter().any(|glob| repo.name.starts_with(glob.trim_end_matches('*')))
         };
         self.repos.iter().filter(is_given).filter(is_reached).collect()
     }
@@ -351,7 +351,7 @@ pub async fn site_of(repos: &[&Repo]) -> Site {
         let files: Vec<_> =
             files.filter(|(_, file)| (file.0, file.1) == (shard, segment)).collect();
         let records: Vec<_> =
-            repos.iter().filter(|it| segment == 0 && !it.files.is_empty()).collect();
+            repos.iter().filter(|repo| segment == 0 && !repo.files.is_empty()).collect();
         let fill = |builder: &mut ax_engine::SegmentBuilder| {
             for repo in &records {
                 let mut info = repository(&repo.name);

@@ -68,7 +68,8 @@ pub async fn check_settled(run: &Run, pushed: &Files) -> Result<()> {
             ax_invariants::check_caught_up(part, Some(ax_model::Offset(part.position)), end)?;
         }
         let (_, metrics) = node.api.get_text("/metrics", &[]).await?;
-        for counter in metrics.lines().filter(|it| it.starts_with("ax_invariant_violations_total"))
+        for counter in
+            metrics.lines().filter(|line| line.starts_with("ax_invariant_violations_total"))
         {
             anyhow::ensure!(counter.ends_with(" 0"), "{name} has counted {counter}");
         }

@@ -205,7 +205,7 @@ fn require_running(process: &mut Process) -> Result<()> {
 
 fn files_in(folder: &Path) -> Vec<PathBuf> {
     let entries = walkdir::WalkDir::new(folder).into_iter().flatten();
-    entries.filter(|it| it.file_type().is_file()).map(walkdir::DirEntry::into_path).collect()
+    entries.filter(|entry| entry.file_type().is_file()).map(walkdir::DirEntry::into_path).collect()
 }
 
 fn flip_bit(file: &Path, choice: usize) -> Result<()> {

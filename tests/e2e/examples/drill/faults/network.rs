@@ -99,9 +99,11 @@ impl Link {
     /// Drops packets until `end`, and returns how many.
     pub async fn lose(&self, loss: Loss, end: impl Future<Output = ()>) -> anyhow::Result<u64> {
         let Self { name, address } = self;
-        let services =
-            Service::ALL.into_iter().filter(|it| loss.service.is_none_or(|only| only == *it));
-        let ports = services.map(|it| (it as u16).to_string()).collect::<Vec<_>>().join(",");
+        let services = Service::ALL
+            .into_iter()
+            .filter(|service| loss.service.is_none_or(|only| only == *service));
+        let ports =
+            services.map(|service| (service as u16).to_string()).collect::<Vec<_>>().join(",");
         let rules = |side: &str, percent: u32| {
             let drop = format!("numgen random mod 100 offset 1 <= {percent} counter drop");
             let rule = |port| format!("ip {side} {address} tcp {port} {{ {ports} }} {drop};");

@@ -72,7 +72,7 @@ impl Plan {
 
     pub fn draw(&mut self) -> Fault {
         let class =
-            CLASSES.choose_weighted(&mut self.0, |it| it.1).expect("weights are positive").0;
+            CLASSES.choose_weighted(&mut self.0, |class| class.1).expect("weights are positive").0;
         loop {
             let fault = Fault {
                 class,

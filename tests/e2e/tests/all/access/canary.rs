@@ -125,8 +125,11 @@ impl Canaries {
         ] {
             let away = self.ask(ann.request(Method::GET, begin)).await;
             let [location, cookie] =
-                ["location", "set-cookie"].map(|it| away[it].to_str().unwrap());
-            let state = location.split(['&', '?']).find(|it| it.starts_with("state=")).unwrap();
+                ["location", "set-cookie"].map(|header| away[header].to_str().unwrap());
+            let state = location
+                .split(['&', '?'])
+                .find(|parameter| parameter.starts_with("state="))
+                .unwrap();
             let back = ann.request(Method::GET, &format!("{end}?{state}&code={}", self.of(code)));
             self.ask(back.header("cookie", cookie.split(';').next().unwrap())).await;
         }
@@ -173,7 +176,7 @@ impl Canaries {
                     .as_array()
                     .unwrap()
                     .iter()
-                    .filter(|it| it["failing"] == true)
+                    .filter(|entry| entry["failing"] == true)
                     .count()
                     >= 3,
                 "{repos}"
@@ -183,7 +186,7 @@ impl Canaries {
                     .as_array()
                     .unwrap()
                     .iter()
-                    .filter(|it| it["state"]["failure"] != "")
+                    .filter(|connection| connection["state"]["failure"] != "")
                     .count()
                     >= 3,
                 "{connections}"
@@ -317,11 +320,11 @@ async fn no_secret_is_in_a_log_a_metric_a_trace_an_error_or_a_dump() {
         "webhook",
         "403 Forbidden",
     ] {
-        assert!(outputs.iter().any(|it| it.1.contains(expected)), "nothing has {expected}");
+        assert!(outputs.iter().any(|output| output.1.contains(expected)), "nothing has {expected}");
     }
     let leaks = outputs.iter().flat_map(|(place, text)| {
         text.lines()
-            .filter(|it| it.contains(MARK) || made.iter().any(|secret| it.contains(secret)))
+            .filter(|line| line.contains(MARK) || made.iter().any(|secret| line.contains(secret)))
             .map(move |line| format!("{place}: {line:.900}"))
     });
     assert_eq!(leaks.take(10).collect::<Vec<_>>().join("\n"), "");

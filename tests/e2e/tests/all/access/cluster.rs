@@ -37,7 +37,7 @@ async fn key_of(nodes: &[Api], name: &str) -> Vec<Api> {
     let made = request.json(&json!({"name": name})).send().await.unwrap();
     let made: serde_json::Value = made.json().await.unwrap();
     let holders: Vec<_> =
-        nodes.iter().map(|it| it.with_token(made["secret"].as_str().unwrap()).unwrap()).collect();
+        nodes.iter().map(|api| api.with_token(made["secret"].as_str().unwrap()).unwrap()).collect();
     until_all_say(&holders, "1").await;
     holders
 }
@@ -69,19 +69,19 @@ async fn revocation_applies_on_every_node_and_survives_the_loss_of_etcd() {
         run(&admin, &format!("repos add {} --wait", repo.path().display())).await;
     }
     let nodes = QUERY_NODES.map(|name| cluster.api(name).unwrap());
-    let ann = nodes.each_ref().map(|it| it.as_person("ann", "web").unwrap());
+    let ann = nodes.each_ref().map(|api| api.as_person("ann", "web").unwrap());
     let delete = async |path: &str| {
         admin.request(Method::DELETE, path).send().await.unwrap().error_for_status().unwrap()
     };
     let new_key = async || {
         let key = run(&admin, "keys create bot --repo web").await.trim().to_owned();
-        let holders = nodes.each_ref().map(|it| it.with_token(&key).unwrap());
+        let holders = nodes.each_ref().map(|api| api.with_token(&key).unwrap());
         until_all_say(&holders, "1").await;
         (key, holders)
     };
 
-    let rounds =
-        std::env::var_os("AX_REVOCATIONS").map_or(3, |it| it.to_string_lossy().parse().unwrap());
+    let rounds = std::env::var_os("AX_REVOCATIONS")
+        .map_or(3, |value| value.to_string_lossy().parse().unwrap());
     let (mut of_grants, mut of_keys, mut of_people) = (Vec::new(), Vec::new(), Vec::new());
     for round in 0..rounds {
         run(&admin, "grants add web --group web --repo web").await;
@@ -118,8 +118,8 @@ async fn revocation_applies_on_every_node_and_survives_the_loss_of_etcd() {
         let keys =
             ax_cluster::replication::read_all::<ax_proto::access::ApiKey>(&store, u64::MAX).await?;
         ensure!(
-            keys.iter().any(|it| it.name == "ann")
-                && keys.iter().any(|it| it.id == revoked[4..12] && it.revoked)
+            keys.iter().any(|key| key.name == "ann")
+                && keys.iter().any(|key| key.id == revoked[4..12] && key.revoked)
         );
         ensure!(
             store.records_up_to("grants", u64::MAX).await?.len() == 2

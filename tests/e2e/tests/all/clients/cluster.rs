@@ -77,7 +77,7 @@ async fn sessions(cluster: &mut Cluster) {
         let pages = futures::future::join_all(sessions.iter_mut().map(Session::next_page));
         futures::join!(pages, async { (page == 2).then(|| cluster.kill9("query-2").unwrap()) });
     }
-    assert!(sessions.iter().all(|it| it.seen.len() == 30 && it.cursor.is_empty()));
+    assert!(sessions.iter().all(|session| session.seen.len() == 30 && session.cursor.is_empty()));
 }
 
 struct Session {

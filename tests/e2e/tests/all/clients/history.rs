@@ -83,7 +83,7 @@ async fn earlier_version_has_its_matches_highlighted() {
         assert!(page.contains("This is an earlier version"), "{query}: {page}");
         let marks = page.split(" id=\"L").enumerate().flat_map(|(number, row)| {
             let marks = row.split("<mark>").skip(1);
-            marks.map(move |it| format!("{number}:{}", it.split('<').next().unwrap()))
+            marks.map(move |mark| format!("{number}:{}", mark.split('<').next().unwrap()))
         });
         assert_eq!(marks.collect::<Vec<_>>().join(" "), expected, "{query}");
     }

@@ -15,7 +15,7 @@ use std::fs;
 async fn connections_outlive_their_ingest_and_coordination() {
     let (github, gitlab) = (&Double::start("github", 3).await, &Double::start("gitlab", 2).await);
     let authorities = github.folder.path().join("both.pem");
-    fs::write(&authorities, [github, gitlab].map(|it| fs::read(&it.ca_file).unwrap()).concat())
+    fs::write(&authorities, [github, gitlab].map(|host| fs::read(&host.ca_file).unwrap()).concat())
         .unwrap();
     let variables = vec![
         ("AX_INGEST__CA_FILE", authorities.display().to_string()),
@@ -56,7 +56,7 @@ async fn connections_outlive_their_ingest_and_coordination() {
     github.state().repos.remove(&2);
 
     let grow =
-        |id| [github, gitlab].map(|host| host.change(id, |it| it.path = format!("acme/r{id}")));
+        |id| [github, gitlab].map(|host| host.change(id, |repo| repo.path = format!("acme/r{id}")));
     cluster.kill9("ingest").unwrap();
     grow(3);
     count(6).await;

@@ -37,7 +37,7 @@ async fn every_kind_of_host_becomes_searchable() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_operator_plans_syncs_and_removes() {
     let host = &Double::start("github", 6).await;
-    host.change(5, |it| it.fork = true);
+    host.change(5, |repo| repo.fork = true);
     let (server, ingest) = serve(&[host], LONG_LEASE).await;
     let (api, add) = (server.api(), add("acme", host) + " --paused");
     let count = async |num| api.wait_for_count(WORD, num, WITHIN).await.unwrap();
@@ -99,11 +99,11 @@ async fn declared_connections_are_applied_and_undeclared_ones_removed() {
     let host = &Double::start("github", 3).await;
     let (server, ingest) = serve(&[host], &declared(host, "sync_seconds = 3600")).await;
     server.api().wait_for_count(WORD, 3, WITHIN).await.unwrap();
-    host.change(3, |it| it.path = "acme/r3".into());
+    host.change(3, |repo| repo.path = "acme/r3".into());
     webhook(&ingest, host, "created", 3).await;
     server.api().wait_for_count(WORD, 4, WITHIN).await.unwrap();
     // The repository is hidden, and then listed as private because the token can still read it.
-    host.change(0, |it| it.private = true);
+    host.change(0, |repo| repo.private = true);
     webhook(&ingest, host, "privatized", 0).await;
     server.api().wait_for_count(&format!("{WORD} public:no"), 1, WITHIN).await.unwrap();
     says(server.api(), "remove acme", "AX-H002").await;

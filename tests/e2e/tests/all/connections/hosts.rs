@@ -20,14 +20,14 @@ fn client(host: &Double, more: Value) -> Option<Client> {
 async fn wanted(client: &Client) -> String {
     let listing = client.list().await;
     assert_eq!(listing.failure, None);
-    let wanted = listing.repositories.iter().filter(|it| it.excluded_by.is_none());
-    wanted.map(|it| it.name.rsplit('/').next().unwrap()).collect::<Vec<_>>().join(" ")
+    let wanted = listing.repositories.iter().filter(|repo| repo.excluded_by.is_none());
+    wanted.map(|repo| repo.name.rsplit('/').next().unwrap()).collect::<Vec<_>>().join(" ")
 }
 
 async fn failure(client: &Client) -> (Code, Option<u64>) {
     let error = client.list().await.failure.unwrap();
     assert!(!format!("{error:?}").contains(TOKEN));
-    (error.fault.code, error.wait.map(|it| it.as_secs()))
+    (error.fault.code, error.wait.map(|wait| wait.as_secs()))
 }
 
 /// Gives the host an App, and puts its key in the file of the token.
@@ -41,7 +41,7 @@ pub fn install_app(host: &Double) {
 
 #[tokio::test]
 async fn every_host_is_listed_completely_or_reports_an_error() {
-    for kind in KINDS.into_iter().filter(|it| *it != "list") {
+    for kind in KINDS.into_iter().filter(|kind| *kind != "list") {
         let host = Double::start(kind, 5).await;
         let client = client(&host, json!({})).unwrap();
         assert_eq!(wanted(&client).await, "r0 r1 r2 r3 r4", "{kind}");
@@ -68,10 +68,10 @@ async fn every_host_is_listed_completely_or_reports_an_error() {
 #[tokio::test]
 async fn each_exclusion_is_applied_and_reported_or_rejected() {
     let mut num_refused = 0;
-    for kind in KINDS.into_iter().filter(|it| *it != "list") {
+    for kind in KINDS.into_iter().filter(|kind| *kind != "list") {
         let host = Double::start(kind, 2).await;
-        host.change(1, |it| {
-            (it.private, it.archived, it.fork, it.kib, it.topics) =
+        host.change(1, |repo| {
+            (repo.private, repo.archived, repo.fork, repo.kib, repo.topics) =
                 (true, true, true, 2, vec!["old"])
         });
         let rules = json!({"forks": true, "archived": true, "private": true, "larger_than_bytes": 2047,
@@ -97,10 +97,10 @@ async fn each_exclusion_is_applied_and_reported_or_rejected() {
 #[tokio::test]
 async fn owners_globs_and_topics_select_repositories() {
     let (github, gitlab) = (Double::start("github", 2).await, Double::start("gitlab", 1).await);
-    github.change(1, |it| it.topics = vec!["rust"]);
-    github.change(2, |it| *it = Repo::named("ann/open"));
-    github.change(3, |it| *it = Repo { private: true, ..Repo::named("ann/closed") });
-    gitlab.change(1, |it| *it = Repo::named("acme/sub/deep/nested"));
+    github.change(1, |repo| repo.topics = vec!["rust"]);
+    github.change(2, |repo| *repo = Repo::named("ann/open"));
+    github.change(3, |repo| *repo = Repo { private: true, ..Repo::named("ann/closed") });
+    gitlab.change(1, |repo| *repo = Repo::named("acme/sub/deep/nested"));
     for (host, given, expected) in [
         (&github, json!({"orgs": [], "users": ["ann"]}), "open closed"),
         (&github, json!({"repos": ["ann/o*"]}), "r0 r1 open"),
@@ -168,7 +168,7 @@ async fn unchanged_pages_are_not_sent_again_and_a_new_page_is_seen() {
     assert_eq!(wanted(&client).await, wanted(&client).await);
     assert_eq!(host.state().answered, [200, 200, 304, 304]);
     for id in 3..5 {
-        host.change(id, |it| *it = Repo::named(format!("acme/r{id}")));
+        host.change(id, |repo| *repo = Repo::named(format!("acme/r{id}")));
         assert!(wanted(&client).await.ends_with(&format!("r{id}")));
     }
 }

@@ -42,9 +42,9 @@ fn declared(host: &Double, more: &str) -> String {
 /// Starts a server that trusts `hosts`, in the folder of the first. Returns the address of its webhooks, too.
 async fn serve(hosts: &[&Double], config: &str) -> (Standalone, String) {
     let [file, authorities, data] =
-        ["ax.toml", "ca.pem", "data"].map(|it| hosts[0].folder.path().join(it));
+        ["ax.toml", "ca.pem", "data"].map(|name| hosts[0].folder.path().join(name));
     let pems: String =
-        hosts.iter().map(|it| std::fs::read_to_string(&it.ca_file).unwrap()).collect();
+        hosts.iter().map(|host| std::fs::read_to_string(&host.ca_file).unwrap()).collect();
     std::fs::write(&authorities, pems).unwrap();
     std::fs::write(&file, config).unwrap();
     let listen = format!("127.0.0.1:{}", free_port().unwrap());
@@ -85,7 +85,7 @@ async fn found(api: &Api) -> anyhow::Result<BTreeSet<String>> {
         .as_array()
         .unwrap()
         .iter()
-        .map(|it| it["repo"].as_str().unwrap().to_owned())
+        .map(|file| file["repo"].as_str().unwrap().to_owned())
         .collect())
 }
 

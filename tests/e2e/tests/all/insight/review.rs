@@ -103,7 +103,7 @@ async fn review_reports_callers_tests_secrets_monitors_and_reviewers() {
 async fn review_follows_re_exports_and_omits_unused_private_names() {
     let folder = tempfile::tempdir().unwrap();
     let define = |names: &str| {
-        names.split(' ').map(|it| format!("def {it}():\n    pass\n")).collect::<String>()
+        names.split(' ').map(|name| format!("def {name}():\n    pass\n")).collect::<String>()
     };
     let files = [
         ("pay/__init__.py", "from .api import charge, kept\n"),

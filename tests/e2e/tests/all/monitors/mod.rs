@@ -73,7 +73,13 @@ impl Receiver {
     }
 
     fn all(&self, path: &str) -> Vec<Received> {
-        self.requests.lock().unwrap().iter().filter(|it| it.path == path).cloned().collect()
+        self.requests
+            .lock()
+            .unwrap()
+            .iter()
+            .filter(|request| request.path == path)
+            .cloned()
+            .collect()
     }
 
     /// Waits for a request that contains `text`, and that got the receiver's current response.

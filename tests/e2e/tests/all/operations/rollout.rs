@@ -116,7 +116,7 @@ async fn a_node_on_trial_stands_apart(rehearsal: &mut Rehearsal, program: &Path)
         let answer = rehearsal.cluster.api(name).unwrap().search(EVERGREEN, &[]).await.unwrap();
         let shards = answer["summary"]["shards"].as_array().unwrap();
         assert!(
-            shards.iter().all(|it| it["node"].as_str().unwrap().starts_with(name)),
+            shards.iter().all(|shard| shard["node"].as_str().unwrap().starts_with(name)),
             "{shards:?}"
         );
     }
@@ -174,8 +174,9 @@ impl Rollout {
             (self.records.table::<Published>(), self.records.table::<Assignment>());
         let has_shards = hints.loaded().await.values().any(|hint| is_it(&hint.indexer));
         let leader = self.records.store().get("election/coordinator").await.unwrap();
-        let term =
-            leader.filter(|it| is_it(&String::from_utf8_lossy(&it.value))).map(|it| it.created.0);
+        let term = leader
+            .filter(|entry| is_it(&String::from_utf8_lossy(&entry.value)))
+            .map(|entry| entry.created.0);
         let (process, began) = (self.rehearsal.cluster.process(name).unwrap(), Instant::now());
         process.signal(Signal::SIGTERM).unwrap();
         if has_shards {
@@ -185,7 +186,7 @@ impl Rollout {
             self.shards.push(began.elapsed());
         }
         if let Some(term) = term {
-            while !assignments.rows().values().any(|it| it.term > term) {
+            while !assignments.rows().values().any(|assignment| assignment.term > term) {
                 assignments.changed().await;
             }
             self.lead.push(began.elapsed());

@@ -30,7 +30,7 @@ async fn serve(data: &Path, repos: &[&Path], backup: &Path) -> Standalone {
 fn has_segments(cache: &Path) -> bool {
     let list = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten();
     let mut files = list(cache).flat_map(|shard| list(&shard.path()));
-    files.any(|file| file.path().extension().is_some_and(|it| it == "seg"))
+    files.any(|file| file.path().extension().is_some_and(|extension| extension == "seg"))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -139,7 +139,10 @@ async fn tokenizer_change_is_built_from_old_segments_and_survives_a_restore() {
     shows(api, 2, &documents).await;
     assert_eq!(first().await, "b.txt");
     let status = ax(api, "generation status").await;
-    assert!(status.lines().any(|it| it.contains("cjk") && it.contains("generation 1")), "{status}");
+    assert!(
+        status.lines().any(|line| line.contains("cjk") && line.contains("generation 1")),
+        "{status}"
+    );
     refused(api, "generation start --from-segments --shards 6", "multiple of 4").await;
 
     for command in [

@@ -27,7 +27,7 @@ async fn plugin_is_created_tested_and_profiled() {
         assert!(
             [source, "wit/host.wit", "tests/example.json"]
                 .iter()
-                .all(|it| folder.join(it).is_file())
+                .all(|file| folder.join(file).is_file())
         );
     }
     ann.is_refused("plugin new My_rust", "is not empty").await;
@@ -50,7 +50,7 @@ async fn plugin_is_created_tested_and_profiled() {
     assert!(
         ["fuel", "seconds", "memory_bytes"]
             .iter()
-            .all(|it| outcome["fixtures"][0][it].as_f64() > Some(0.0)),
+            .all(|field| outcome["fixtures"][0][field].as_f64() > Some(0.0)),
         "{outcome}"
     );
     assert!(ann.ax("plugin profile --in plugin").await.contains("%  main"));
@@ -115,14 +115,15 @@ async fn each_save_is_swapped_in_and_its_calls_can_be_replayed() {
     let replayed = ann.ax("plugin debug --in plugin --live").await;
     assert!(
         ["logged \"needle\"", "search {", "\"printed\": \"shop\"", "as expected"]
-            .map(|it| replayed.find(it).unwrap())
+            .map(|text| replayed.find(text).unwrap())
             .is_sorted(),
         "{replayed}"
     );
-    ann.sees("guest", |it| it["state"] == "on-trial").await;
+    ann.sees("guest", |plugin| plugin["state"] == "on-trial").await;
     let kept = fs::read_dir(shop.server.data().join("compiled")).unwrap().flatten();
     assert_eq!(
-        kept.filter(|it| it.file_name().to_string_lossy().starts_with("functions-guest")).count(),
+        kept.filter(|entry| entry.file_name().to_string_lossy().starts_with("functions-guest"))
+            .count(),
         1
     );
 

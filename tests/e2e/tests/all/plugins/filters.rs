@@ -64,12 +64,12 @@ async fn with_the_required_filter_no_secret_is_stored_sent_or_logged() {
     }
     let kept = walkdir::WalkDir::new(shop.folder.path().join("data")).into_iter().flatten();
     let kept: Vec<_> = kept
-        .filter_map(|it| {
-            Some(String::from_utf8_lossy(&std::fs::read(it.path()).ok()?).into_owned())
+        .filter_map(|entry| {
+            Some(String::from_utf8_lossy(&std::fs::read(entry.path()).ok()?).into_owned())
         })
         .collect();
-    assert!(kept.iter().any(|it| it.contains("ghp_****")), "texts can be read there");
-    assert!(kept.iter().chain([&shop.server.log().unwrap()]).all(|it| !it.contains(SECRET)));
+    assert!(kept.iter().any(|text| text.contains("ghp_****")), "texts can be read there");
+    assert!(kept.iter().chain([&shop.server.log().unwrap()]).all(|text| !text.contains(SECRET)));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -102,15 +102,19 @@ async fn filter_applies_to_already_indexed_files_and_fails_closed() {
 
     // Delete the plugin's file and its compiled code.
     for lost in walkdir::WalkDir::new(shop.server.data()).into_iter().flatten() {
-        if lost.path().extension().is_some_and(|it| it == "wasm" || it == "code") {
+        if lost
+            .path()
+            .extension()
+            .is_some_and(|extension| extension == "wasm" || extension == "code")
+        {
             std::fs::remove_file(lost.path()).unwrap();
         }
     }
     shop.server.kill_and_restart().await.unwrap();
     shop.repo.write("new", "Redact new word\n").unwrap();
     shop.repo.commit("third").await.unwrap();
-    ann.sees("censor", |it| {
-        it["state"] == "broken" && it["reason"].as_str().unwrap().contains("missing")
+    ann.sees("censor", |plugin| {
+        plugin["state"] == "broken" && plugin["reason"].as_str().unwrap().contains("missing")
     })
     .await;
     let stands = async || {
@@ -138,7 +142,7 @@ async fn a_lost_catalogue_lets_nothing_through() {
     shop.repo.commit("second").await.unwrap();
     ann.finds("word", "redact second").await; // so the checkpoint knows of the filter
     let mut all = walkdir::WalkDir::new(shop.server.data()).into_iter().flatten();
-    let registry = all.find(|it| it.path().ends_with("plugins/components")).unwrap();
+    let registry = all.find(|entry| entry.path().ends_with("plugins/components")).unwrap();
     std::fs::remove_dir_all(registry.path().parent().unwrap()).unwrap();
     let alarms = async || {
         ensure!(ann.api.get_text("/metrics", &[]).await?.1.contains("ax_plugins_unwell 1"));
@@ -202,7 +206,7 @@ async fn filter_trial_leaves_no_state_and_replaces_no_installed_filter() {
     ann.finds("content:Redact", "redact").await;
     assert!(send(Method::POST).await.is_success());
     ann.install(guests::censor(), "guest@1.0.0").await;
-    ann.sees("guest", |it| it["state"] == "running").await;
+    ann.sees("guest", |plugin| plugin["state"] == "running").await;
     assert_eq!(send(Method::POST).await, 409);
 
     // Simulate the state after `ax plugin dev` is killed, with and without an installed version.

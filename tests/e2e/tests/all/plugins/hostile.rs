@@ -49,13 +49,14 @@ async fn install_all(ann: &Person) -> Vec<&'static str> {
         ann.ax(&format!("plugin install {name} --grant log,config,search --no-wait")).await;
         commands.extend((world == World::Command).then_some(name));
     }
-    ann.sees("scores-infinity", |it| it["state"] != "loading").await;
+    ann.sees("scores-infinity", |plugin| plugin["state"] != "loading").await;
     commands
 }
 
 async fn shop_with_300_files() -> (Shop, Person) {
-    let files: Vec<_> =
-        (0..300).map(|it| (format!("{it}.txt"), format!("needle {it}\n").repeat(20))).collect();
+    let files: Vec<_> = (0..300)
+        .map(|number| (format!("{number}.txt"), format!("needle {number}\n").repeat(20)))
+        .collect();
     let files: Vec<_> =
         files.iter().map(|(path, text)| (&**path, &**text)).chain([("victim", "text")]).collect();
     let (shop, ann) =

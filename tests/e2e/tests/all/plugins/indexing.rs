@@ -48,7 +48,7 @@ async fn analyser_is_installed_upgraded_and_removed_without_a_restart() {
     ann.finds("sym:alpha", "").await;
     let (_, html) = ann.api.get_text("/", &[("q", "bravo")]).await.unwrap();
     assert!(html.contains("&lt;two&gt;") && !html.contains("<two>"));
-    let used = ann.sees("tagger", |it| it["calls"] != 0 && it["searches"] != 0).await;
+    let used = ann.sees("tagger", |plugin| plugin["calls"] != 0 && plugin["searches"] != 0).await;
     assert_eq!((&used["calls"], &used["installs"]), (&json!(1), &json!(2)), "it has seen one file");
 
     assert!(ann.ax("plugin disable tagger").await.contains("is disabled"));

@@ -106,9 +106,12 @@ impl Person {
     async fn sees(&self, name: &str, holds: impl Fn(&Value) -> bool) -> Value {
         let look = async || {
             let all = self.api.get_ok("/api/v1/plugins", &[]).await?;
-            let found =
-                all["plugins"].as_array().unwrap().iter().find(|it| it["manifest"]["name"] == name);
-            found.filter(|it| holds(it)).cloned().ok_or_else(|| anyhow::anyhow!("{all}"))
+            let found = all["plugins"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .find(|plugin| plugin["manifest"]["name"] == name);
+            found.filter(|plugin| holds(plugin)).cloned().ok_or_else(|| anyhow::anyhow!("{all}"))
         };
         eventually(WITHIN, name, look).await.unwrap()
     }
@@ -120,7 +123,7 @@ pub async fn install_lister(api: &Api, token: &'static str) {
 }
 
 fn paths(answer: &Value) -> Vec<&str> {
-    answer["files"].as_array().unwrap().iter().map(|it| it["path"].as_str().unwrap()).collect()
+    answer["files"].as_array().unwrap().iter().map(|file| file["path"].as_str().unwrap()).collect()
 }
 
 /// A standalone server of the repository `shop`.

@@ -9,8 +9,10 @@ use serde_json::{Value, json};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ranker_reorders_the_best_200_and_a_failure_keeps_the_order() {
     let files: Vec<_> = (0..80)
-        .map(|it| (format!("{it:02}.txt"), format!("needle\n{}", "hay ".repeat(it * 9))))
-        .chain((0..200).map(|it| (format!("{it}.c"), format!("pin{}", " ".repeat(it)))))
+        .map(|number| {
+            (format!("{number:02}.txt"), format!("needle\n{}", "hay ".repeat(number * 9)))
+        })
+        .chain((0..200).map(|number| (format!("{number}.c"), format!("pin{}", " ".repeat(number)))))
         .chain([("tests/last.c".to_owned(), format!("pin{}", " ".repeat(999)))])
         .collect();
     let files: Vec<_> = files.iter().map(|(path, text)| (&**path, &**text)).collect();
@@ -40,20 +42,20 @@ async fn ranker_reorders_the_best_200_and_a_failure_keeps_the_order() {
         let advice = answer["summary"]["advice"][0]["text"].as_str().unwrap();
         let word = ["fuel", "throttled", "switched off"]
             .into_iter()
-            .find(|it| advice.contains(it))
+            .find(|text| advice.contains(text))
             .unwrap();
         said.push(word.to_owned());
         anyhow::ensure!(word == "switched off");
         Ok(())
     };
     ax_harness::eventually(super::WITHIN, "it is switched off", goes_off).await.unwrap();
-    assert_eq!(said.iter().filter(|it| *it == "fuel").count(), 9, "three budgets");
-    ann.sees("sizes", |it| it["state"] == "off" && it["failures"] == 9).await;
+    assert_eq!(said.iter().filter(|reason| *reason == "fuel").count(), 9, "three budgets");
+    ann.sees("sizes", |plugin| plugin["state"] == "off" && plugin["failures"] == 9).await;
     assert!(ann.ax("plugin").await.contains("sizes: 3 calls failed in one minute"));
     let log = shop.server.log().unwrap();
     assert!(
         ["\"warned\"", "\"throttled\"", "was switched off"]
-            .map(|it| log.find(it).unwrap())
+            .map(|text| log.find(text).unwrap())
             .is_sorted()
     );
     let (_, metrics) = ann.api.get_text("/metrics", &[]).await.unwrap();
@@ -181,7 +183,7 @@ async fn plugin_gets_its_settings_and_can_reach_only_its_allowed_host() {
     ann.ax("plugin install echo --set word=a=b").await;
     assert_eq!(ann.ax("x echo").await, "a=b\n");
     ann.ax("plugin review echo@1.0.0 rejected").await;
-    ann.sees("echo", |it| it["state"] == "broken").await;
+    ann.sees("echo", |plugin| plugin["state"] == "broken").await;
     ann.is_refused("x echo", "rejected in review").await;
 }
 

@@ -34,8 +34,10 @@ async fn catalogue_escapes_text_and_loses_no_change() {
     );
     assert_eq!(ann.sees("sizes", |_| true).await["manifest"]["description"], description);
     ann.publish(guests::by_size(1), "sizes@0.9.0").await;
-    ann.sees("sizes", |it| it["releases"][1].is_object() && it["manifest"]["version"] == "1.0.0")
-        .await;
+    ann.sees("sizes", |plugin| {
+        plugin["releases"][1].is_object() && plugin["manifest"]["version"] == "1.0.0"
+    })
+    .await;
     let bob = Person::new(&ann.api);
     bob.write(&guests::by_size(2).named("sizes@2.0.0"));
     bob.is_refused("plugin publish --in plugin", "belongs to another author").await;
@@ -55,7 +57,7 @@ async fn catalogue_escapes_text_and_loses_no_change() {
     let objects =
         walkdir::WalkDir::new(shop.server.data()).sort_by_file_name().into_iter().flatten();
     let newest = objects
-        .filter(|it| it.path().parent().unwrap().ends_with("plugins/catalogue"))
+        .filter(|entry| entry.path().parent().unwrap().ends_with("plugins/catalogue"))
         .last()
         .unwrap();
     let whole = std::fs::read_to_string(newest.path()).unwrap();
@@ -70,19 +72,21 @@ async fn catalogue_escapes_text_and_loses_no_change() {
     // Before the plugin is loaded, and while it runs.
     for _ in 0..2 {
         std::fs::write(newest.path(), &forged).unwrap();
-        ann.sees("a", |it| {
-            it["reason"].as_str().is_some_and(|it| it.contains("differs from the signed manifest"))
+        ann.sees("a", |plugin| {
+            plugin["reason"]
+                .as_str()
+                .is_some_and(|reason| reason.contains("differs from the signed manifest"))
         })
         .await;
         std::fs::write(newest.path(), &whole).unwrap();
-        ann.sees("d", |it| it["state"] == "running").await;
+        ann.sees("d", |plugin| plugin["state"] == "running").await;
     }
 }
 
 /// A mock OCI registry, which issues tokens for `ann:secret`.
 fn oci(host: String, stored: Arc<Mutex<HashMap<String, Bytes>>>) -> Router {
     Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| -> Response {
-        let shown = headers.get(header::AUTHORIZATION).map_or("", |it| it.to_str().unwrap());
+        let shown = headers.get(header::AUTHORIZATION).map_or("", |value| value.to_str().unwrap());
         if uri.path() == "/token" && shown == "Basic YW5uOnNlY3JldA==" {
             return Json(json!({"token": "granted"})).into_response();
         }
@@ -91,7 +95,7 @@ fn oci(host: String, stored: Arc<Mutex<HashMap<String, Bytes>>>) -> Router {
             return (StatusCode::UNAUTHORIZED, [(header::WWW_AUTHENTICATE, challenge)]).into_response();
         }
         let (name, mut stored) = (uri.path().rsplit('/').next().unwrap().to_owned(), stored.lock().unwrap());
-        let digest: String = Sha256::digest(&body).iter().map(|it| format!("{it:02x}")).collect();
+        let digest: String = Sha256::digest(&body).iter().map(|byte| format!("{byte:02x}")).collect();
         match method {
             Method::POST => (StatusCode::ACCEPTED, [(header::LOCATION, "/v2/team/echo/blobs/uploads/1?state=x")]).into_response(),
             Method::PUT => {
@@ -128,8 +132,10 @@ async fn plugin_keeps_its_signature_through_an_oci_registry() {
         .unwrap();
     }
     let printed = author.ax(&publish).await;
-    let pinned =
-        printed.split([' ', '`']).find(|it| it.starts_with(&format!("{address}@sha256:"))).unwrap();
+    let pinned = printed
+        .split([' ', '`'])
+        .find(|word| word.starts_with(&format!("{address}@sha256:")))
+        .unwrap();
     ann.is_refused(&format!("plugin install {address}:9.0.0"), "AX-W002").await;
     ann.ax(&format!("plugin install {pinned} --grant config")).await;
     assert_eq!(ann.ax("x echo").await, "default\n");

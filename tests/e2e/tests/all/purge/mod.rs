@@ -47,7 +47,7 @@ async fn id_of(repo: &GitRepo, revision: &str) -> String {
 /// Runs `ax` with the words of `arguments`, checks its exit status, and returns its standard output and error.
 async fn ax(api: &Api, arguments: &str, status: i32) -> (String, String) {
     let output = api.command(&arguments.split(' ').collect::<Vec<_>>()).await.unwrap();
-    let [out, err] = [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
+    let [out, err] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
     println!("$ ax {arguments}\n{err}{out}");
     assert_eq!(output.status.code(), Some(status));
     (out, err)
@@ -61,5 +61,5 @@ async fn purge(api: &Api, arguments: &str, status: i32) -> Value {
 
 fn count(report: &Value, place: &str) -> u64 {
     let mut places = report["places"].as_array().unwrap().iter();
-    places.find(|it| it["place"] == place).unwrap()["count"].as_u64().unwrap()
+    places.find(|entry| entry["place"] == place).unwrap()["count"].as_u64().unwrap()
 }

@@ -46,7 +46,7 @@ impl State {
     /// Whether the listing at `path` has a repository; `None` when there is no such listing.
     fn has(&self, path: &str, query: &Query, repo: &Repo) -> Option<bool> {
         let of = |owner| repo.path.starts_with(owner);
-        let is_deep = query.get("include_subgroups").is_some_and(|it| it == "true");
+        let is_deep = query.get("include_subgroups").is_some_and(|value| value == "true");
         Some(match (self.kind, path) {
             ("github", "/api/v3/orgs/acme/repos")
             | ("gitea" | "forgejo", "/api/v1/orgs/acme/repos")
@@ -107,7 +107,7 @@ impl State {
         let all: Vec<_> = self
             .repos
             .iter()
-            .filter(|it| self.has(url.path(), &query, it.1) == Some(true))
+            .filter(|entry| self.has(url.path(), &query, entry.1) == Some(true))
             .collect();
         // Hosts that return a link use an opaque cursor, so that the client has to follow the link.
         let (cursor, size) = match self.kind {
@@ -116,18 +116,19 @@ impl State {
             "azure-devops" => ("", all.len()),
             _ => ("opaque", self.page_size),
         };
-        let start = query.get(cursor).map_or(0, |it| it.parse().unwrap());
+        let start = query.get(cursor).map_or(0, |value| value.parse().unwrap());
         let mut items: Vec<_> =
-            all.iter().skip(start).take(size).map(|it| self.item(*it.0, it.1)).collect();
+            all.iter().skip(start).take(size).map(|entry| self.item(*entry.0, entry.1)).collect();
         // GitLab sends sizes only on request, and never in a group's listing.
-        if url.path().contains("/groups/") || query.get("statistics").is_none_or(|it| it != "true")
+        if url.path().contains("/groups/")
+            || query.get("statistics").is_none_or(|value| value != "true")
         {
             for item in &mut items {
                 item.as_object_mut().unwrap().remove("statistics");
             }
         }
         let (end, mut next) = (Some(start + size).filter(|end| *end < all.len()), url.clone());
-        let kept = query.iter().filter(|it| it.0 != cursor);
+        let kept = query.iter().filter(|parameter| parameter.0 != cursor);
         next.query_pairs_mut()
             .clear()
             .extend_pairs(kept)
@@ -213,6 +214,6 @@ fn gerrit_page(mut items: Vec<Value>, has_more: bool) -> Response {
         last["_more_projects"] = true.into();
     }
     let by_name: BTreeMap<_, _> =
-        items.iter().map(|it| (it["id"].as_str().unwrap().replace("%2F", "/"), it)).collect();
+        items.iter().map(|item| (item["id"].as_str().unwrap().replace("%2F", "/"), item)).collect();
     reply(200, &[], &format!(")]}}'\n{}", json!(by_name)))
 }

@@ -201,7 +201,7 @@ impl State {
         headers: &HeaderMap,
         body: &[u8],
     ) -> Option<Response> {
-        let header = |name| headers.get(name).map_or("", |it| it.to_str().unwrap());
+        let header = |name| headers.get(name).map_or("", |value| value.to_str().unwrap());
         let (given, path) = (header("authorization"), url.path());
         if path == "/api/v1/version" && given.is_empty() {
             return Some(reply(

@@ -33,7 +33,7 @@ impl State {
         let number = given.strip_prefix(&format!("Bearer {TOKEN}-of-ann-"))?;
         let is_internal = url.query().is_some_and(|query| query.contains("type=internal"));
         let ids = if is_internal { &self.account.internal } else { &self.account.reads };
-        let repos = self.repos.iter().filter(|it| ids.contains(it.0));
+        let repos = self.repos.iter().filter(|entry| ids.contains(entry.0));
         let repos = repos.map(|(id, repo)| (*id, repo.clone())).collect();
         let name = if self.kind == "gitlab" { "username" } else { "login" };
         Some(match self.account.fails_with {
@@ -81,7 +81,7 @@ impl State {
         }
         account.tokens += 1;
         let [access, refresh] =
-            ["of-ann", "refresh"].map(|it| format!("{TOKEN}-{it}-{}", account.tokens));
+            ["of-ann", "refresh"].map(|kind| format!("{TOKEN}-{kind}-{}", account.tokens));
         reply(
             200,
             &[],
