@@ -93,10 +93,7 @@ impl Compiled {
             // Ignore webhook metadata for a repository without a connection. It could describe
             // another repository with the same name, and no listing would ever correct it.
             let (host_id, is_public) = match it.connection.is_empty() {
-                true => (
-                    String::new(),
-                    it.facts.is_some_and(|facts| facts.public == Some(true)),
-                ),
+                true => (String::new(), it.facts.is_some_and(|facts| facts.public == Some(true))),
                 false => {
                     let is_current = !it.in_doubt && self.current.contains(&it.connection);
                     (it.host_id.clone(), is_current && registered_facts(it).public == Some(true))

@@ -16,9 +16,7 @@ pub(crate) trait Host: Sync {
     }
 
     /// Returns which of `topics`, `size`, `forks`, `archived` and `private` its listings omit.
-    fn unknown_facts(&self) -> &'static [&'static str] {
-        &[]
-    }
+    fn unknown_facts(&self) -> &'static [&'static str];
 
     /// Returns how long after a listed push time further pushes may leave that time unchanged.
     fn push_time_lag_ms(&self) -> i64 {
@@ -54,10 +52,9 @@ pub(crate) trait Host: Sync {
     }
 
     /// Returns an API path for probing anonymous access. Unless [`Self::is_open`] accepts the
-    /// response, no repository is treated as public, regardless of listings.
-    fn open_path(&self) -> Option<&'static str> {
-        None
-    }
+    /// response, no repository is treated as public, regardless of listings. `None` means that the
+    /// listings are trusted, which is wrong for a host that can require sign-in for public repositories.
+    fn open_path(&self) -> Option<&'static str>;
 
     /// Checks whether the response from [`Self::open_path`] proves that anonymous access works.
     fn is_open(&self, _body: &Value) -> bool {

@@ -16,7 +16,7 @@
 //!
 //! - add an option to `ax repos add`, in `libs/cli/src/repos/mod.rs`;
 //! - detect the value, in `libs/git/src/source/git_config_facts.rs` and
-//!   `services/ingest/src/webhook/payload.rs`;
+//!   `libs/hosts/src/webhook/push.rs`;
 //! - add a query filter, in `libs/query/src/fact_filter.rs` (`libs/query/src/filter.rs` lists the
 //!   other steps for a new filter);
 //! - use it for ranking, in `libs/engine/src/rank/prior.rs`;

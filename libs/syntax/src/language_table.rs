@@ -14,7 +14,8 @@
 //!
 //! Tests fail if you skip step 4 or 5, or misspell a language. With [`Scopes`], navigation needs no
 //! further code. To follow types and imports, add a [`NameResolution`](crate::NameResolution)
-//! variant, and the compiler reports where `ax-resolve` must handle it.
+//! variant, and the compiler reports where `ax-resolve` must handle it. Reviews treat all definitions
+//! of a new language as public, until `libs/review/src/definitions.rs` and `exports.rs` have rules for it.
 //!
 //! For symbols without a grammar, replace steps 1 and 3 with a module in `scanners/` and a
 //! [`Scanner`] variant. Notebooks have their own list of comment marks, in `libs/git/src/notebook`,

@@ -34,6 +34,10 @@ pub(super) const HOST: CodeHost = CodeHost {
 struct Azure;
 
 impl Host for Azure {
+    fn open_path(&self) -> Option<&'static str> {
+        None
+    }
+
     fn public_url(&self) -> Option<&'static str> {
         Some("https://dev.azure.com")
     }

@@ -45,6 +45,10 @@ pub(super) const WEBHOOK: Webhook = Webhook {
 struct Bitbucket;
 
 impl Host for Bitbucket {
+    fn open_path(&self) -> Option<&'static str> {
+        None
+    }
+
     fn public_url(&self) -> Option<&'static str> {
         Some("https://bitbucket.org")
     }

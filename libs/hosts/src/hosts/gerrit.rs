@@ -41,6 +41,10 @@ pub(super) const GITILES: Links = Links {
 struct Gerrit;
 
 impl Host for Gerrit {
+    fn open_path(&self) -> Option<&'static str> {
+        None
+    }
+
     fn unknown_facts(&self) -> &'static [&'static str] {
         &["topics", "size", "forks", "private"]
     }

@@ -48,6 +48,10 @@ pub(super) const FORGEJO: CodeHost = CodeHost {
 struct Gitea;
 
 impl Host for Gitea {
+    fn unknown_facts(&self) -> &'static [&'static str] {
+        &[]
+    }
+
     fn api(&self, settings: &HostSettings<'_>) -> String {
         format!("{}/api/v1", settings.base)
     }

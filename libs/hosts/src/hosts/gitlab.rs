@@ -48,6 +48,14 @@ pub(super) const HOST: CodeHost = CodeHost {
 struct GitLab;
 
 impl Host for GitLab {
+    fn unknown_facts(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    fn open_path(&self) -> Option<&'static str> {
+        None
+    }
+
     fn public_url(&self) -> Option<&'static str> {
         Some("https://gitlab.com")
     }

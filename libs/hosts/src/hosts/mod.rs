@@ -58,6 +58,8 @@ const _: () = {
         let (first, later) = (pair / HOSTS.len(), pair % HOSTS.len());
         let is_variant =
             matches!(HOSTS[later].kind.as_bytes(), b"forgejo" | b"bitbucket-data-center");
+        let is_same_kind = HOSTS[first].kind.eq_ignore_ascii_case(HOSTS[later].kind);
+        assert!(first == later || !is_same_kind, "two hosts have one kind");
         if first < later
             && !is_variant
             && let (Some(a), Some(b)) = (&HOSTS[first].webhook, &HOSTS[later].webhook)

@@ -1,7 +1,7 @@
 //! Checks the lists of code hosts outside Rust code against the table.
 
 use ax_hosts::{CodeHost, HOSTS, KINDS};
-use std::fs;
+use std::{collections::BTreeSet, fs};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -47,7 +47,12 @@ fn code_hosts_reference_is_current() {
 #[test]
 fn chart_lists_every_kind() {
     let text = fs::read_to_string(format!("{ROOT}/helm/automatosx/values.schema.json")).unwrap();
-    for kind in KINDS {
-        assert!(text.contains(&format!("\"{kind}\"")), "the chart's schema lacks {kind}");
+    let schema: serde_json::Value = serde_json::from_str(&text).unwrap();
+    let with_accounts = HOSTS.iter().filter(|host| host.has_accounts()).map(|host| host.kind);
+    let lists = [("connections", BTreeSet::from(KINDS)), ("codeHosts", with_accounts.collect())];
+    for (key, expected) in lists {
+        let kind = &schema["properties"][key]["additionalProperties"]["properties"]["kind"];
+        let listed = kind["enum"].as_array().unwrap().iter().map(|name| name.as_str().unwrap());
+        assert_eq!(listed.collect::<BTreeSet<_>>(), expected, "{key}");
     }
 }
