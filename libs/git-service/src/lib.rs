@@ -23,7 +23,7 @@ pub use reachable::find_path;
 
 use ax_content::{ContentReader, Filter};
 use ax_git::{
-    source::{GitRepo, Mirror, MirrorStamp, SourceLocation, head_commit},
+    source::{GitRepo, Mirror, MirrorStamp, ReadLock, SourceLocation, head_commit},
     tree_diff::git_path,
 };
 use ax_history::{Graph, LogCursor};
@@ -62,6 +62,9 @@ pub fn read(
     request: &HistoryRequest,
     filter: &Filter,
 ) -> Result<HistoryResponse, CodedError> {
+    let Registration { name, source, .. } = registration;
+    let mirror = RepoName::new(name).map(|name| Mirror::folder(data_dir, &name, source));
+    let _lock = mirror.as_deref().map(ReadLock::acquire);
     let repo = gaps::open_current(data_dir, registration, &request.commit)?;
     let deadline = Instant::now() + time_limit(request);
     let (repo, graph) = (&repo, Graph::new(&repo, deadline));
@@ -175,7 +178,9 @@ pub fn mirror_version(
     Registration { name, source, .. }: &Registration,
 ) -> Option<u64> {
     let name = RepoName::new(name).ok().filter(|name| !Mirror::is_fresh(data_dir, name, source))?;
-    Some(MirrorStamp::read(&Mirror::folder(data_dir, &name, source)).version)
+    let mirror = Mirror::folder(data_dir, &name, source);
+    // A deletion starts with `HEAD`.
+    mirror.join("HEAD").exists().then(|| MirrorStamp::read(&mirror).version)
 }
 
 /// Opens a local repository, or the mirror of a remote.

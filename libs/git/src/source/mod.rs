@@ -21,7 +21,7 @@ pub use git::{GitRepo, head_commit, thread_handle};
 pub use heads::{BranchTip, Chosen, choose, compile as compile_branches};
 pub use location::SourceLocation;
 pub use refs::Refs;
-pub use remote::{Access, HostAccount, Mirror, MirrorStamp};
+pub use remote::{Access, HostAccount, Mirror, MirrorStamp, ReadLock};
 pub use selection::PathSelection;
 pub use submodules::{MissingSubmodule, Submodules};
 

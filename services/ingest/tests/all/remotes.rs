@@ -1,8 +1,8 @@
 //! Remotes on real SSH and HTTPS servers, including servers that deny access, stall or are
 //! unreachable.
 
-use crate::support::{Fixture, Repo, stalling};
-use ax_git::source::Mirror;
+use crate::support::{Fixture, Repo, git_in, stalling};
+use ax_git::source::{Mirror, MirrorStamp};
 use ax_harness::{GitHttps, Sshd};
 use ax_ingest::{IngestError, Outcome};
 use ax_model::Code;
@@ -258,4 +258,41 @@ async fn fetch_succeeds_after_a_crash_left_lock_files() {
     repo.git(&["branch", "-q", "-D", "topic/old"]);
     fixture.check(&repo).await;
     assert!(stale.iter().all(|path| !path.exists()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mirror_names_its_repository_although_the_clone_failed() {
+    let fixture = Fixture::of("file:///does/not/exist");
+    fixture.try_sync().await.unwrap_err();
+    let (data_dir, source) = (&fixture.config.data_dir, &fixture.registration.source);
+    assert_eq!(MirrorStamp::read(&Mirror::folder(data_dir, &fixture.name(), source)).name, "repo");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn poll_repacks_the_objects_of_many_pushes() {
+    let repo = some_files();
+    let source = format!("file://{}", repo.path().display());
+    let fixture = Fixture::of(&source);
+    let mirror = Mirror::folder(&fixture.config.data_dir, &fixture.name(), &source);
+    let count_objects = || String::from_utf8(git_in(&mirror, &["count-objects", "-v"])).unwrap();
+    let mut worker = ax_ingest::Worker::new(fixture.registration.clone()).unwrap();
+    let control = ax_ingest::Control::alone(&fixture.name(), &fixture.config);
+    // The number of loose objects is estimated from those whose IDs start with 17.
+    let blob_id = |text: &String| {
+        gix::objs::compute_hash(gix::hash::Kind::Sha1, gix::objs::Kind::Blob, text.as_bytes())
+    };
+    let texts = (0..).map(|number| format!("{number}\n"));
+    let mut sampled = texts.filter(|text| blob_id(text).unwrap().first_byte() == 0x17);
+    for text in sampled.by_ref().take(4) {
+        repo.write("a", text).commit("a push");
+        worker.step(&fixture.deps, &fixture.config, &control).await.unwrap();
+    }
+    assert!(count_objects().contains("packs: 0"), "a push does not wait for a repack");
+    worker.step(&fixture.deps, &fixture.config, &control).await.unwrap();
+    assert!(count_objects().starts_with("count: 0") && count_objects().contains("packs: 1"));
+
+    repo.write("a", sampled.next().unwrap()).commit("after the repack");
+    worker.step(&fixture.deps, &fixture.config, &control).await.unwrap();
+    fixture.compare(&repo);
+    git_in(&mirror, &["fsck", "--full"]);
 }

@@ -58,7 +58,11 @@ pub struct Wanted {
 /// The result of a fetch.
 pub enum Received {
     /// The refs advertised by the remote. Their objects are now in the mirror.
-    Refs(Vec<Ref>),
+    Refs {
+        refs: Vec<Ref>,
+        /// Whether any objects were downloaded.
+        has_received: bool,
+    },
     /// Nothing was fetched, because the remote uses this hash algorithm and the mirror does not.
     OtherNames(gix::hash::Kind),
     /// Nothing was fetched, because the code host did not confirm the registration. Contains the
@@ -221,7 +225,8 @@ fn fetch<T: Transport>(
     if let Status::Change { write_pack_bundle, .. } = &outcome.status {
         unpack(repo, write_pack_bundle)?;
     }
-    Ok(Received::Refs(outcome.ref_map.remote_refs))
+    let has_received = matches!(outcome.status, Status::Change { .. });
+    Ok(Received::Refs { refs: outcome.ref_map.remote_refs, has_received })
 }
 
 /// Adds ssh's standard error output to the failure. gix only sees that the connection closed.

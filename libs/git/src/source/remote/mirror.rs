@@ -1,9 +1,10 @@
 //! Mirrors of remotes. Each is a bare repository in the data directory.
 
 use super::{
-    Access,
+    Access, MirrorStamp,
     connect::{self, Failure, Received, Wanted},
     fetch_lock::FetchLock,
+    repack::repack_if_due,
 };
 use crate::{SourceError, error::explain, source::tree_store::init_bare};
 use ax_model::{ContentHash, RepoName, without_secrets};
@@ -46,6 +47,10 @@ impl Mirror {
         if !path.join("HEAD").is_file() {
             init_bare(&path, gix::hash::Kind::Sha1)?; // recreated if the remote uses another hash
         }
+        if MirrorStamp::read(&path).name.is_empty() {
+            // The name lets a process find the mirror of a repository that was removed while it was down.
+            _ = MirrorStamp { name: name.to_string(), version: 0 }.write(&path);
+        }
         let wanted = Wanted { is_registered: true, ..Wanted::default() };
         Ok(Self { path, url, shown: without_secrets(source), wanted })
     }
@@ -75,8 +80,9 @@ impl Mirror {
     }
 
     /// Fetches all branches and tags, prunes deleted ones, and updates `HEAD` to match the remote. Never
-    /// prompts on the terminal. Returns true if the mirror was recreated because the remote uses a
-    /// different hash algorithm, in which case the caller must reopen it. Blocking.
+    /// prompts on the terminal. Repacks the mirror if that is due. Returns true if the mirror was
+    /// recreated because the remote uses a different hash algorithm, in which case the caller must
+    /// reopen it. Blocking.
     pub fn fetch(&self, access: &Access, stop: &Arc<AtomicBool>) -> Result<bool, SourceError> {
         let wanted = self.wanted;
         let mut _lock = self.lock()?;
@@ -91,11 +97,12 @@ impl Mirror {
         } else {
             false
         };
-        let Received::Refs(remote_refs) = received else {
+        let Received::Refs { refs, has_received } = received else {
             let reason = "the remote changed its hash algorithm during the fetch".to_owned();
             return Err(SourceError::Unreachable { url: self.shown.clone(), reason });
         };
-        follow(&repo, &remote_refs).map_err(|error| SourceError::Disk(explain(&error)))?;
+        follow(&repo, &refs).map_err(|error| SourceError::Disk(explain(&error)))?;
+        repack_if_due(&repo, has_received, stop);
         Ok(is_new)
     }
 

@@ -15,12 +15,15 @@ mod https;
 mod idle_timeout;
 mod mirror;
 mod netrc;
+mod read_lock;
+mod repack;
 mod ssh;
 mod stamp;
 mod unpack;
 
 pub(super) use credentials::is_same_server;
 pub use mirror::Mirror;
+pub use read_lock::ReadLock;
 pub use stamp::MirrorStamp;
 
 pub use account::HostAccount;

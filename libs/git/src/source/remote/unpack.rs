@@ -1,9 +1,8 @@
 //! Unpacks small packs into loose objects.
 //!
-//! Each fetch adds a pack, and mirrors are never repacked. Every object lookup searches all packs,
-//! and each pack needs a file handle and a memory mapping. After a few thousand pushes, a mirror
-//! would become slow and eventually fail. Small packs are therefore unpacked, as git does below
-//! `fetch.unpackLimit`.
+//! Each fetch adds a pack. Every object lookup searches all packs, and each pack needs a file handle
+//! and a memory mapping. Small packs are therefore unpacked, as git does below `fetch.unpackLimit`,
+//! so that a mirror rarely needs a repack.
 
 use gix::{
     odb::{loose, pack::bundle},
