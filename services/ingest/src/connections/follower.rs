@@ -117,9 +117,10 @@ impl Follower {
         let lease = LeaseKeeper::start(cluster.store().clone(), config.lease_ttl)
             .await
             .map_err(ClusterError::from)?;
-        while Lock::try_take(cluster, &lock_name(&self.name), &config.holder, &lease)
-            .await?
-            .is_none()
+        let lock = lock_name(&self.name);
+        // Read first, because every attempt is a write.
+        while Lock::is_held(cluster, &lock).await?
+            || Lock::try_take(cluster, &lock, &config.holder, &lease).await?.is_none()
         {
             self.declare(false).await?;
             if let Some(stored) = cluster.get::<ConnectionState>(&self.name).await? {
