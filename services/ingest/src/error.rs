@@ -50,6 +50,9 @@ pub enum IngestError {
     /// Another ingest process has since written this repository's checkpoint.
     #[error("another process took over this repository")]
     Superseded,
+    /// The coordination store no longer has this process's claim on the repository.
+    #[error("this process has lost its claim on the repository")]
+    ClaimLost,
     /// The step was cancelled.
     #[error("the operation was cancelled")]
     Stopped,
@@ -73,7 +76,7 @@ impl IngestError {
             Self::Log(error) => error.code(),
             Self::Blobs { code, .. } | Self::Coordination { code, .. } => *code,
             Self::Filter(fault) => fault.code,
-            Self::Superseded => Code::LeaseLost,
+            Self::Superseded | Self::ClaimLost => Code::LeaseLost,
             Self::Stopped => Code::NotReady,
             Self::Internal(_) => Code::Internal,
         }

@@ -88,6 +88,7 @@ mod tests {
             limits,
             facts: Default::default(),
             defer_reads: false,
+            skips_fetch: false,
         };
         let chosen = choose(all, "main", &options).unwrap();
         let names: Vec<_> = chosen.taken.iter().map(|tip| tip.name.as_str()).collect();
@@ -125,6 +126,7 @@ mod tests {
             limits,
             facts: Default::default(),
             defer_reads: false,
+            skips_fetch: false,
         };
         assert!(choose(Vec::new(), "main", &options).is_err());
     }

@@ -209,6 +209,8 @@ pub struct SnapshotOptions<'a> {
     /// Whether the scan of a plain directory leaves new and changed files for the emission to read.
     /// Such files are emitted even if the stream already has their contents.
     pub defer_reads: bool,
+    /// Whether to read the mirror of a remote as it is.
+    pub skips_fetch: bool,
 }
 
 impl GitSource {
@@ -248,6 +250,7 @@ impl GitSource {
         stop: &Arc<AtomicBool>,
     ) -> Result<Snapshot, SourceError> {
         if let Some((mirror, access)) = self.mirror.as_deref()
+            && !options.skips_fetch
             && mirror.fetch(access, stop)?
         {
             self.repo = self.repo.reopened(mirror.path())?;

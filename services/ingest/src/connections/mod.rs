@@ -36,7 +36,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
     sync::Arc,
-    time::Duration,
+    time::{Duration, Instant},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -72,6 +72,7 @@ pub struct Connections {
     abandoned: Mutex<BTreeSet<String>>,
     coverage: Mutex<BTreeMap<String, polling::Coverage>>,
     pacing: Arc<Pacing>,
+    started: Instant,
 }
 
 #[async_trait::async_trait]
@@ -83,6 +84,12 @@ impl CodeHosts for Connections {
     fn is_quiet(&self, registration: &Registration, has_webhook: bool) -> bool {
         let coverage = self.coverage.lock().get(&registration.connection).copied();
         coverage.is_some_and(|coverage| coverage.is_quiet(registration, has_webhook))
+    }
+
+    async fn loaded(&self, connection: &str) {
+        while !self.coverage.lock().contains_key(connection) && self.started.elapsed() < 5 * TICK {
+            tokio::time::sleep(TICK / 20).await;
+        }
     }
 
     async fn apply_event(
@@ -111,6 +118,7 @@ impl Connections {
             abandoned: Mutex::default(),
             coverage: Mutex::default(),
             pacing: ingest.pacing().clone(),
+            started: Instant::now(),
         });
         for (name, settings) in &connections.config.declared {
             connections.open(name, settings)?;

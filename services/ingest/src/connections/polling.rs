@@ -73,7 +73,9 @@ impl PushTimes {
     /// further push. `lag_ms` is [`Settings::push_time_lag_ms`].
     pub(super) fn changed(&mut self, listing: &Listing, lag_ms: i64, now_ms: i64) -> Vec<String> {
         let is_complete = listing.failure.is_none();
-        let rechecks = is_complete && now_ms - self.rechecked_at_ms >= RECHECK_EVERY_MS;
+        // After a takeover, there are no earlier push times to compare with.
+        let is_due = self.by_name.is_empty() || now_ms - self.rechecked_at_ms >= RECHECK_EVERY_MS;
+        let rechecks = is_complete && is_due;
         let recent_ms = self.rechecked_at_ms - lag_ms - SLACK_MS;
         let (mut changed, mut by_name) = (Vec::new(), HashMap::new());
         for listed in listing.repositories.iter().filter(|it| it.excluded_by.is_none()) {
@@ -123,6 +125,11 @@ mod tests {
             assert!(is_fetched(&mut times, 1002, 60, now), "{now}");
         }
         assert!(!is_fetched(&mut times, 1002, 60, 1085));
+    }
+
+    #[test]
+    fn first_listing_after_a_quick_restart_finds_a_push() {
+        assert!(is_fetched(&mut PushTimes::since(1000 * 60_000), 1000, 0, 1000));
     }
 
     #[test]

@@ -261,7 +261,8 @@ mod tests {
         };
         let records = Replicator::new(Cluster::new(Arc::new(coordination.unwrap())), store);
         let (clients, abandoned, coverage, pacing) = Default::default();
-        Connections { records, config, clients, abandoned, coverage, pacing }
+        let started = std::time::Instant::now();
+        Connections { records, config, clients, abandoned, coverage, pacing, started }
     }
 
     #[tokio::test]

@@ -6,8 +6,12 @@
 //! the same version. A mirror answers requests only if it has reached the newest known version.
 
 mod duty;
+mod gate;
+mod ownership;
 
 pub(crate) use duty::Duty;
+pub use gate::MirrorGate;
+pub(crate) use ownership::Ownership;
 
 use crate::IngestError;
 use ax_cluster::{Cluster, LockHolder, Member, MirrorCopy, Record as _, Role, Table};
@@ -93,6 +97,17 @@ impl Replicas {
         running.iter().any(is_same_node) || !is_within_grace(&self.missed_at, &copy.disk)
     }
 
+    /// Counts the processes that have mirrors, and are down but expected back.
+    pub(crate) fn num_restarting(&self) -> usize {
+        let (running, rows) = (self.running(), self.copies.rows());
+        let by_disk: HashMap<_, _> = rows.values().map(|copy| (&copy.disk, copy)).collect();
+        by_disk.into_values().filter(|copy| self.is_restarting(copy, &running)).count()
+    }
+
+    fn is_restarting(&self, copy: &MirrorCopy, running: &[Member]) -> bool {
+        !is_running(running, &copy.disk) && !self.is_lost(copy, running)
+    }
+
     /// Checks whether to leave a free repository to a process that need not clone it. This lasts
     /// only for a while, because that process may be stuck.
     pub(crate) fn should_yield(&self, name: &str) -> bool {
@@ -117,9 +132,7 @@ impl Replicas {
             is_owner: member.id == owner,
             version: copies.iter().find(|copy| copy.disk == member.disk).map(|copy| copy.version),
         });
-        let restarting = copies
-            .iter()
-            .filter(|copy| !is_running(&running, &copy.disk) && !self.is_lost(copy, &running));
+        let restarting = copies.iter().filter(|copy| self.is_restarting(copy, &running));
         let restarting = restarting.map(|copy| Candidate {
             disk: &copy.disk,
             zone: &copy.zone,
@@ -131,14 +144,10 @@ impl Replicas {
         duty::choose(name, &self.own.disk, &Vec::from_iter(present.chain(restarting)), newest)
     }
 
-    /// Publishes that this process's mirror has reached the version in `reached`, unless that is known.
-    pub(crate) async fn publish(
-        &self,
-        reached: MirrorCopy,
-        is_owner: bool,
-    ) -> Result<(), IngestError> {
+    /// Publishes that this process's standby has reached the version in `reached`, unless that is known.
+    pub(crate) async fn publish(&self, reached: MirrorCopy) -> Result<(), IngestError> {
         let MirrorCopy { name, version, refs, .. } = reached;
-        let copy = MirrorCopy { name, version, refs, is_owner, ..self.own.clone() };
+        let copy = MirrorCopy { name, version, refs, ..self.own.clone() };
         if self.own_copy(&copy.name).as_ref() != Some(&copy) {
             self.cluster.put(&copy, Expect::Any, None).await?;
         }

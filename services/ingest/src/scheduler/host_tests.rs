@@ -130,3 +130,22 @@ fn pause_can_be_ignored_once_or_ended_early() {
     world.scheduler.pause(HOST, Duration::ZERO, world.now);
     assert_eq!(world.run(Duration::ZERO), ["0", "1"]);
 }
+
+#[test]
+fn resumed_repositories_wait_for_their_turn_or_for_the_budget() {
+    for (pace, is_listed, expected) in
+        [(Pace::Quiet, true, 0..1), (Pace::Budgeted, false, 800..900)]
+    {
+        let mut world = World::new(0, pace);
+        (0..2000).for_each(|id| world.add(&id.to_string(), HOST, pace));
+        for id in 0..2000 {
+            let name = id.to_string();
+            let mut entry = world.scheduler.remove(&name).unwrap();
+            entry.running = true;
+            world.scheduler.insert(&name, entry);
+            world.scheduler.resumed(&name, is_listed, world.now);
+        }
+        let num_fetched = world.run(Duration::from_secs(1)).len();
+        assert!(expected.contains(&num_fetched), "{num_fetched}");
+    }
+}

@@ -4,7 +4,7 @@
 //! waits for its booking. Listings and all other steps are booked without waiting, so they delay
 //! only polls.
 
-use super::{Ended, Moment, Scheduler};
+use super::{Check, Ended, Moment, Scheduler};
 use std::{collections::HashMap, time::Duration};
 
 /// The share of the budget that one request uses. A host gets 30,000 requests an hour, which is
@@ -78,6 +78,19 @@ impl Scheduler {
         if let Some(entry) = self.repos.get_mut(name) {
             entry.usage.ignores_pause = true;
         }
+    }
+
+    /// Like [`Self::finished`], for a step that took over a repository without a request to the
+    /// host. Unless listings report its pushes, it is polled as soon as the budget allows.
+    pub fn resumed(&mut self, name: &str, is_listed: bool, now: Moment) {
+        let Some(entry) = self.repos.get_mut(name) else { return };
+        entry.usage.is_booked = true; // so that nothing is charged
+        self.finished(name, Ended::Succeeded(Check::default()), now, 0.0);
+        let Some(mut entry) = self.remove(name) else { return };
+        if !is_listed {
+            entry.due = now;
+        }
+        self.insert(name, entry);
     }
 
     /// Charges API requests to a host's budget.

@@ -16,6 +16,9 @@ pub(crate) trait CodeHosts: Send + Sync {
     /// Checks whether a repository needs few polls, because its pushes are reported.
     fn is_quiet(&self, registration: &Registration, has_webhook: bool) -> bool;
 
+    /// Waits briefly after the start, until [`Self::is_quiet`] knows the connection's last listing.
+    async fn loaded(&self, connection: &str);
+
     /// Applies a webhook event.
     async fn apply_event(
         &self,

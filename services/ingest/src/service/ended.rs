@@ -64,6 +64,9 @@ impl IngestService {
         self.update_pace(&name, self.begun.elapsed());
         if is_backlog && result.is_ok() {
             self.scheduler.give_back(&name);
+        } else if worker.has_resumed() && result.is_ok() {
+            let is_listed = self.shared.is_listed(worker.registration());
+            self.scheduler.resumed(&name, is_listed, self.begun.elapsed());
         } else {
             self.scheduler.finished(&name, ended, self.begun.elapsed(), chance());
         }

@@ -47,6 +47,7 @@ impl IngestHandle {
 
     /// Forwards a push to the process that holds the repository, unless this process holds it.
     pub(crate) async fn forward(&self, name: &str, cause: Option<String>) {
+        self.shared.pacing.note_report(name);
         if self.holds(name) {
             return;
         }

@@ -2,10 +2,10 @@
 //! which repositories need few polls.
 
 use super::{IngestHandle, IngestService, Shared};
-use crate::{IngestError, scheduler::Pace};
+use crate::{Deps, IngestError, Phase, scheduler::Pace};
 use ax_git::SourceError;
 use ax_hosts::{Meter, metered_host, rate_limit_wait};
-use ax_proto::cluster::Registration;
+use ax_proto::cluster::{IngestProgress, Registration};
 use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,12 +17,17 @@ use tokio::sync::Notify;
 /// How long a webhook is taken as proof that the repository's further pushes are reported too.
 const WEBHOOK_TRUST: Duration = Duration::from_secs(24 * 3600);
 
+/// For this long after a push was reported, a new owner fetches it, in case its predecessor has not.
+const REPORT_OPEN_FOR: Duration = Duration::from_secs(600);
+
 /// The state that the service shares with connections and webhooks.
 #[derive(Default)]
 pub(crate) struct Pacing {
     meters: Mutex<BTreeMap<String, Arc<Meter>>>,
     /// Time of each repository's last webhook.
     webhooks: Mutex<BTreeMap<String, Instant>>,
+    /// Time of each repository's last reported push, whichever process received the report.
+    reports: Mutex<BTreeMap<String, Instant>>,
     /// Repositories that a listing or a watch shows as changed.
     changed: Mutex<BTreeSet<String>>,
     /// Wakes the service after a repository has changed or a pause has ended early.
@@ -48,6 +53,10 @@ impl Pacing {
         self.webhooks.lock().insert(name.to_owned(), Instant::now());
     }
 
+    pub(crate) fn note_report(&self, name: &str) {
+        self.reports.lock().insert(name.to_owned(), Instant::now());
+    }
+
     /// Pauses the host at `url` if it has rate-limited a fetch.
     pub(super) fn note_failure(&self, url: &str, error: &IngestError) {
         if let IngestError::Source(SourceError::Limited { retry_after, .. }) = error
@@ -64,6 +73,25 @@ impl Shared {
         self.is_remote_poll_fixed
             || registration.poll_seconds > 0
             || registration.connection.is_empty()
+    }
+
+    /// Checks whether a takeover may leave the fetch to the listings or the polls. A repository with
+    /// a fixed pace has no listings, and a webhook may have been lost while it had no owner.
+    pub(super) async fn may_resume(&self, deps: &Deps, registration: &Registration) -> bool {
+        let Some(connections) = self.connections.get() else { return false };
+        if self.has_fixed_pace(registration) {
+            return false;
+        }
+        connections.loaded(&registration.connection).await;
+        let was_synced =
+            |shown: IngestProgress| shown.phase == Phase::Done.as_str() && shown.failure.is_empty();
+        deps.records.shown(&registration.name).is_some_and(was_synced)
+            && !self.pacing.reports.lock().contains_key(&registration.name)
+    }
+
+    /// Checks whether listings report a repository's pushes.
+    pub(super) fn is_listed(&self, registration: &Registration) -> bool {
+        self.connections.get().is_some_and(|connections| connections.is_quiet(registration, false))
     }
 }
 
@@ -112,6 +140,7 @@ impl IngestService {
     /// Updates every repository's pace, because listings and webhooks may have stopped.
     pub(super) fn update_paces(&mut self) {
         self.shared.pacing.webhooks.lock().retain(|_, at| at.elapsed() < WEBHOOK_TRUST);
+        self.shared.pacing.reports.lock().retain(|_, at| at.elapsed() < REPORT_OPEN_FOR);
         let (names, now) = (Vec::from_iter(self.slots.keys().cloned()), self.begun.elapsed());
         names.iter().for_each(|name| self.update_pace(name, now));
     }

@@ -65,11 +65,15 @@ impl Step {
             Some(reply) => Some((reply, self.worker.discard_copies(&self.config).await)),
             None => None,
         };
+        let was_held = self.claim.as_ref().is_some_and(|claim| !claim.is_lost());
         let result = match self.claim().await {
             Ok(Some(claim)) => {
                 self.worker.standby = Default::default();
-                self.claim = Some(claim.clone());
-                Some(self.work(claim, &progress, started).await)
+                let result = self.work(claim.clone(), !was_held, &progress, started).await;
+                // The lease can outlive the claim if the coordination store is restored.
+                let is_held = !matches!(result, Err(IngestError::ClaimLost));
+                self.claim = is_held.then_some(claim);
+                is_held.then_some(result)
             }
             Ok(None) => {
                 self.stand_by().await;
@@ -121,11 +125,15 @@ impl Step {
     async fn work(
         &mut self,
         claim: Arc<dyn Claim>,
+        is_takeover: bool,
         progress: &Arc<Progress>,
         started: Instant,
     ) -> Result<SyncReport, IngestError> {
         let stop = self.stop.clone();
+        let registration = self.worker.registration();
+        let may_resume = is_takeover && self.shared.may_resume(&self.deps, registration).await;
         let control = Control {
+            may_resume,
             stop: stop.clone(),
             is_awaited: self.is_awaited.clone(),
             holds_claim: Arc::new(move || !claim.is_lost() && !stop.load(Ordering::Relaxed)),

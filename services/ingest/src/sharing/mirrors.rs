@@ -8,7 +8,7 @@ use crate::{
     purge::list_mirrors,
     replicas::{CLAIMS, Replicas, is_running},
 };
-use ax_cluster::{Cursor, MirrorCopy};
+use ax_cluster::{Cursor, MirrorCopy, Registration};
 use ax_git::source::{Mirror, MirrorStamp, SourceLocation, Submodules};
 use ax_model::RepoName;
 use ax_telemetry::try_blocking;
@@ -134,9 +134,13 @@ async fn sweep_records(
     let num_missing = owned.filter(|copy| running.len() > 1 && !has_equal(copy)).count();
     metrics::gauge!("ax_ingest_missing_standbys").set(num_missing as f64);
     for copy in rows.values() {
-        let is_remote = registrations.get(&copy.name).is_some_and(|registration| {
-            matches!(SourceLocation::parse(&registration.source), Ok(SourceLocation::Remote(_)))
-        });
+        let is_remote = match registrations.get(&copy.name) {
+            Some(Registration { source, .. }) => {
+                matches!(SourceLocation::parse(source), Ok(SourceLocation::Remote(_)))
+            }
+            // The watch may not have delivered a new registration yet.
+            None => !records.is_removed(&copy.name).await?,
+        };
         if !is_remote || replicas.is_lost(copy, &running) && has_equal(copy) {
             replicas.forget(copy).await?;
         }

@@ -29,6 +29,9 @@ async fn handle_requests(records: &ClusterRecords, ingest: &IngestHandle) {
     loop {
         let requests = table.loaded().await;
         for (id, request) in requests.iter().filter(|(id, it)| handled.get(*id) != Some(it)) {
+            if request.taker.is_empty() {
+                ingest.pacing().note_report(&request.name);
+            }
             // Delete before checking, so that the check also covers any newer request lost by the
             // deletion.
             if request.taker.is_empty()

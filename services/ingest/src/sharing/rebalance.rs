@@ -5,8 +5,10 @@
 //! process claims the repository.
 
 use crate::{
-    IngestError, IngestHandle, Phase, cluster::ClusterRecords, ports::Records as _,
-    replicas::CLAIMS,
+    IngestError, IngestHandle, Phase,
+    cluster::ClusterRecords,
+    ports::Records as _,
+    replicas::{CLAIMS, Replicas},
 };
 use ax_cluster::{IngestRequest, Lock, Member, Record as _, Role};
 use ax_coordination::Expect;
@@ -53,7 +55,9 @@ pub(super) async fn run(records: &ClusterRecords, ingest: &IngestHandle) {
         }
         let rows = members.rows();
         let num_processes = rows.values().filter(|member| member.role() == Role::Ingest).count();
-        match run_round(records, ingest, num_processes).await {
+        // A restarting process keeps its share. Dividing that share evenly would cause clones.
+        let num_restarting = records.replicas().map_or(0, Replicas::num_restarting);
+        match run_round(records, ingest, num_processes + num_restarting).await {
             Ok(moves) => moved = moves,
             Err(error) => tracing::debug!(%error, "cannot rebalance; will retry in the next round"),
         }

@@ -25,6 +25,8 @@ pub struct Control {
     /// How long to trust the cached state before re-reading the checkpoint. The checkpoint of a
     /// claimed repository is only changed by a former holder that resumes after a pause.
     pub trust_for: Duration,
+    /// Whether the step may skip the fetch if the mirror matches the checkpoint.
+    pub(crate) may_resume: bool,
     /// File system watcher, if one is available.
     pub(crate) watcher: Option<Arc<Watcher>>,
     /// Trace contexts of the step's additional triggers. The step's own context is the current
@@ -43,6 +45,7 @@ impl Control {
             progress: Arc::new(Progress::new(name.clone(), now_ms())),
             capacity: Arc::new(Capacity::new(config, None)),
             trust_for: Duration::from_secs(60),
+            may_resume: false,
             watcher: None,
             also: Vec::new(),
         }

@@ -1,19 +1,18 @@
 //! This process's copy of a [replicated mirror](crate::replicas).
 
 use super::{deps::Deps, fetch_timeout::within_timeout, removal::drop_folders};
-use crate::{IngestConfig, IngestError, replicas::Replicas};
+use crate::{
+    IngestConfig, IngestError,
+    replicas::{Ownership, Replicas},
+};
 use ax_cluster::{MirrorCopy, Registration};
 use ax_git::source::{GitRepo, Mirror, MirrorStamp, SourceLocation};
-use ax_model::{RepoName, now_ms};
+use ax_model::{Code, RepoName, now_ms};
 use ax_telemetry::try_blocking;
 use std::{
     path::PathBuf,
     sync::{Arc, atomic::AtomicBool},
-    time::Duration,
 };
-
-/// How long an announcement may delay a push.
-const ANNOUNCE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A mirror during one step. Create it before the fetch, which is then at least as new as `newest`.
 pub(crate) struct LocalMirror<'a> {
@@ -25,7 +24,6 @@ pub(crate) struct LocalMirror<'a> {
     name: RepoName,
     url: Box<gix::Url>,
     folder: PathBuf,
-    started_at_ms: u64,
 }
 
 impl<'a> LocalMirror<'a> {
@@ -41,18 +39,8 @@ impl<'a> LocalMirror<'a> {
         };
         let name = RepoName::new(registration.name.as_str()).ok()?;
         let folder = Mirror::folder(&config.data_dir, &name, &registration.source);
-        let (newest, started_at_ms) = (replicas.newest(name.as_str()), now_ms().unsigned_abs());
-        Some(Self {
-            deps,
-            replicas,
-            registration,
-            newest,
-            config,
-            name,
-            url,
-            folder,
-            started_at_ms,
-        })
+        let newest = replicas.newest(name.as_str());
+        Some(Self { deps, replicas, registration, newest, config, name, url, folder })
     }
 
     pub(super) fn exists(&self) -> bool {
@@ -65,37 +53,73 @@ impl<'a> LocalMirror<'a> {
         scanning: impl Future<Output = Result<T, IngestError>>,
     ) -> Result<T, IngestError> {
         let before = self.read().await.ok();
+        // A crash can separate an announcement from its stamp, and the fetch may fail.
+        if let Some(((refs, stamped), newest)) = before.as_ref().zip(self.newest.as_ref())
+            && *refs == newest.refs
+            && *stamped < newest.version
+        {
+            self.stamp(newest.version).await?;
+        }
         let result = scanning.await;
         let is_cloned =
             !Mirror::is_fresh(&self.config.data_dir, &self.name, &self.registration.source);
-        if result.is_ok() || is_cloned && self.read().await.ok() != before {
-            self.announce().await;
+        let has_fetched = async || {
+            self.read().await.is_ok_and(|(refs, _)| before.is_none_or(|before| before.0 != refs))
+        };
+        if result.is_err() && !(is_cloned && has_fetched().await) {
+            return result;
         }
-        result
+        // A failure stops the emission. Otherwise a standby could serve a commit that the index has dropped.
+        let announced = self.announce().await;
+        result.and_then(|scan| announced.map(|()| scan))
     }
 
-    /// Publishes the refs after the owner's fetch. A failure does not stop indexing: the record then
-    /// differs from the stamp, which causes another check.
-    async fn announce(self) {
-        let announcing = async {
-            let (refs, stamped) = self.read().await?;
-            let newest = self.newest.clone().unwrap_or_default();
-            // Versions are based on the time, so that they increase even if the records are lost.
-            let next = self.started_at_ms.max(newest.version.max(stamped) + 1);
-            let version = if refs == newest.refs && stamped <= newest.version {
-                newest.version
-            } else {
-                next
-            };
-            self.stamp(version).await?;
-            let publishing = self
-                .replicas
-                .publish(MirrorCopy { name: self.name.to_string(), version, refs, ..newest }, true);
-            tokio::time::timeout(ANNOUNCE_TIMEOUT, publishing).await.unwrap_or(Ok(()))
-        };
-        if let Err(error) = announcing.await {
-            tracing::warn!(repo = %self.name, %error, "cannot publish the version of a mirror");
+    /// Publishes the refs after the owner's fetch. Makes no request if they are already published.
+    async fn announce(&self) -> Result<(), IngestError> {
+        let (name, (refs, stamped)) = (self.name.as_str(), self.read().await?);
+        let is_own = |own: MirrorCopy| own.is_owner && (&own.refs, own.version) == (&refs, stamped);
+        if self.replicas.own_copy(name).is_some_and(is_own)
+            && self.replicas.newest(name).is_some_and(|newest| newest.version == stamped)
+        {
+            return Ok(());
         }
+        let ownership = self.replicas.ownership(name, self.deps.records.holder()).await?;
+        let newest = &ownership.newest;
+        let version = if refs == newest.refs && stamped <= newest.version {
+            newest.version
+        } else {
+            // The time makes versions increase even if the records are lost.
+            now_ms().unsigned_abs().max(newest.version.max(stamped) + 1)
+        };
+        self.publish_and_stamp(ownership, version, refs).await
+    }
+
+    /// Becomes the owner of the newest version without a fetch. Returns false if the mirror has other refs.
+    pub(super) async fn adopt(&self) -> Result<bool, IngestError> {
+        let (name, (refs, _)) = (self.name.as_str(), self.read().await?);
+        let ownership = self.replicas.ownership(name, self.deps.records.holder()).await?;
+        if refs != ownership.newest.refs {
+            return Ok(false);
+        }
+        let version = ownership.newest.version;
+        self.publish_and_stamp(ownership, version, refs).await.map(|()| true)
+    }
+
+    /// The stamp follows the record, because the next owner could reuse an unpublished version.
+    async fn publish_and_stamp(
+        &self,
+        ownership: Ownership<'_>,
+        version: u64,
+        refs: String,
+    ) -> Result<(), IngestError> {
+        match ownership.publish(self.name.as_str(), version, refs).await {
+            // Indexing continues. The record then differs from the stamp, which causes another check.
+            Err(error) if error.code() == Code::CoordinationFull => {
+                tracing::warn!(repo = %self.name, %error, "cannot publish the version of a mirror");
+            }
+            result => result?,
+        }
+        self.stamp(version).await
     }
 
     /// Returns the digest of the refs, and the version in the stamp.
@@ -119,9 +143,6 @@ impl<'a> LocalMirror<'a> {
         let (config, interrupt) = (self.config.source_config(), stop.clone());
         let fetching = try_blocking(move || {
             let mirror = Mirror::open(&config.data_dir, &name, &source, url)?;
-            // The name lets a removal find an unfinished clone.
-            MirrorStamp { name: name.to_string(), ..MirrorStamp::read(mirror.path()) }
-                .write(mirror.path())?;
             mirror.fetch(&config.access, &interrupt)?;
             Ok(())
         });

@@ -44,6 +44,7 @@ mod pending;
 mod preview;
 mod removal;
 mod report;
+mod resume;
 mod source_options;
 mod standby;
 mod takeover;

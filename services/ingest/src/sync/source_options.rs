@@ -22,7 +22,15 @@ pub(super) fn snapshot_options<'a>(
     };
     let (patterns, max_branches) = (&registration.branches, config.max_branches);
     let facts = ax_cluster::registered_facts(registration);
-    SnapshotOptions { patterns, max_branches, spread, limits, facts, defer_reads }
+    SnapshotOptions {
+        patterns,
+        max_branches,
+        spread,
+        limits,
+        facts,
+        defer_reads,
+        skips_fetch: false,
+    }
 }
 
 /// Returns the first phase of a scan.

@@ -33,7 +33,6 @@ impl Standby {
     pub async fn step(
         &mut self,
         mirror: &LocalMirror<'_>,
-
         stop: &Arc<AtomicBool>,
     ) -> Result<(), IngestError> {
         let (replicas, name) = (mirror.replicas, &mirror.registration.name);
@@ -86,7 +85,7 @@ async fn catch_up(
         is_equal = mirror.read().await?.0 == newest.refs;
     }
     mirror.stamp(newest.version).await?;
-    mirror.replicas.publish(newest.clone(), false).await?;
+    mirror.replicas.publish(newest.clone()).await?;
     if !is_equal {
         mirror.deps.records.forward_check(&newest.name, None).await?;
     }

@@ -52,6 +52,7 @@ pub struct Worker {
     last_sync: Option<LastSync>,
     num_emissions: u32,
     has_scanned: bool,
+    pub(super) has_resumed: bool,
     /// The notes of the last scan, which steps without a scan report again.
     notes: SourceNotes,
     scan_duration: Duration,
@@ -63,8 +64,8 @@ pub struct Worker {
 }
 
 /// Result of a scan.
-struct Scan {
-    snapshot: Snapshot,
+pub(super) struct Scan {
+    pub(super) snapshot: Snapshot,
     fingerprint: Fingerprint,
     is_watched: bool,
     took: Duration,
@@ -83,6 +84,7 @@ impl Worker {
             last_sync: None,
             num_emissions: 0,
             has_scanned: false,
+            has_resumed: false,
             notes: SourceNotes::default(),
             scan_duration: Duration::ZERO,
             is_watched: false,
@@ -149,7 +151,7 @@ impl Worker {
         scope: Scope,
     ) -> Result<SyncReport, IngestError> {
         let started = Instant::now();
-        self.scan_duration = Duration::ZERO;
+        (self.scan_duration, self.has_resumed) = (Duration::ZERO, false);
         control.progress.set_notes(self.notes.clone());
         let mut result = match scope {
             Scope::Push => self.try_step(deps, config, control).await,
@@ -208,11 +210,14 @@ impl Worker {
         if self.is_unchanged(deps, control).await? {
             return Ok(SyncReport::new(Outcome::UpToDate, VersionToken::new(deps.generation)));
         }
-        let scanning = Box::pin(self.scan(deps, config, control));
+        let resumed = self.resume(deps, config, control).await?;
+        self.has_resumed = resumed.is_some();
+        let scanning = || Box::pin(self.scan(deps, config, control, false));
         let Scan { snapshot, fingerprint, is_watched, took } =
-            match LocalMirror::of(deps, config, &self.registration) {
-                Some(mirror) => mirror.announce_after(scanning).await?,
-                None => scanning.await?,
+            match (resumed, LocalMirror::of(deps, config, &self.registration)) {
+                (Some(scan), _) => scan,
+                (None, Some(mirror)) => mirror.announce_after(scanning()).await?,
+                (None, None) => scanning().await?,
             };
         (self.scan_duration, self.is_watched, self.has_scanned) = (took, is_watched, true);
         self.notes = SourceNotes { history: self.history.progress(), ..snapshot.notes.clone() };
@@ -256,11 +261,12 @@ impl Worker {
     }
 
     /// Runs a full check: fetches the remote, if any, and reads the refs or scans the directory.
-    async fn scan(
+    pub(super) async fn scan(
         &self,
         deps: &Deps,
         config: &IngestConfig,
         control: &Control,
+        skips_fetch: bool,
     ) -> Result<Scan, IngestError> {
         let spread = deps.effective_spread(config, &self.registration);
         let (shared, registration) = (self.source.clone(), self.registration.clone());
@@ -307,7 +313,8 @@ impl Worker {
             // Take the fingerprint before the snapshot, so that the next check finds any change in
             // between.
             let fingerprint = Fingerprint::of(source)?;
-            let options = snapshot_options(&settings, &registration, spread, defer_reads);
+            let mut options = snapshot_options(&settings, &registration, spread, defer_reads);
+            options.skips_fetch = skips_fetch;
             let mut snapshot = source.snapshot(&options, &stop, &progress)?;
             let is_whole = snapshot.missing.is_empty() && snapshot.lack.is_empty();
             let is_watched = is_watched && is_whole;

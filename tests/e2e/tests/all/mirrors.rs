@@ -1,12 +1,13 @@
 //! Standby mirrors keep history available, and outdated mirrors never answer.
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use ax_cluster::MirrorCopy;
 use ax_e2e::{Api, Cluster, GitRepo, ax, cluster::Settings};
 use ax_harness::eventually;
 use std::{fs, time::Duration};
 
 const WITHIN: Duration = Duration::from_secs(180);
+const INGESTS: [&str; 2] = ["ingest", "ingest-2"];
 const TOKEN: &str = "the-admin-token-of-the-mirrors-test";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -66,6 +67,54 @@ async fn only_current_mirrors_answer_through_crashes_and_a_force_push() {
     assert_eq!(diff_status(api, &second).await, 200, "history does not need etcd");
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn standby_never_polls_and_restarts_reuse_the_mirrors() {
+    let variables = vec![("AX_INGEST__POLL_REMOTE_SECONDS", "1".to_owned())];
+    let settings = Settings { variables, shards: 1, ..Settings::default() };
+    let mut cluster = Cluster::start("mirror-restarts", settings).await.unwrap();
+    cluster.start_anew("ingest-2", ax::binary().await.unwrap()).await.unwrap();
+    let api = &cluster.api("query-1").unwrap();
+    let repo = GitRepo::init(cluster.repos().join("repo"), "repo").await.unwrap();
+    commit(&repo, "first").await;
+    for name in ["one", "two"] {
+        api.register(&format!("file://{}", repo.path().display()), name).await.unwrap();
+    }
+    wait_for_standbys(&cluster, 2).await;
+    // Another clone would replace the directory, and with it the marker.
+    let folders = INGESTS.map(|name| fs::read_dir(cluster.data_of(name).join("ingest/mirrors")));
+    let mirrors = folders.into_iter().flat_map(Result::unwrap);
+    let markers = Vec::from_iter(mirrors.map(|mirror| mirror.unwrap().path().join("marker")));
+    markers.iter().for_each(|marker| fs::write(marker, "").unwrap());
+
+    for name in INGESTS {
+        cluster.process(name).unwrap().terminate(WITHIN).await.unwrap();
+        cluster.restart(name).await.unwrap();
+        let is_balanced = async || {
+            let all = wait_for_standbys(&cluster, 2).await;
+            ensure!(all.iter().filter(|copy| copy.is_owner && copy.node == name).count() == 1);
+            // The steps include the owner's polls, so the standby has had time for its own.
+            ensure!(metric(&cluster, name, "ax_ingest_step_seconds_count").await? >= 3);
+            Ok(())
+        };
+        eventually(WITHIN, "the restarted process has its share", is_balanced).await.unwrap();
+        assert_eq!(metric(&cluster, name, "ax_ingest_standby_fetches_total").await.unwrap(), 0);
+    }
+    assert!(markers.iter().all(|marker| marker.exists()));
+
+    commit(&repo, "second").await;
+    let has_fetched = async || {
+        ensure!(metric(&cluster, INGESTS[1], "ax_ingest_standby_fetches_total").await? > 0);
+        Ok(())
+    };
+    eventually(WITHIN, "the standby fetches a push", has_fetched).await.unwrap();
+}
+
+async fn metric(cluster: &Cluster, process: &str, name: &str) -> anyhow::Result<u64> {
+    let (_, text) = cluster.api(process)?.get_text("/metrics", &[]).await?;
+    let value = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
+    Ok(value.context("the metric is missing")?.parse()?)
+}
+
 async fn commit(repo: &GitRepo, text: &str) -> String {
     repo.write("file", text).unwrap();
     repo.commit(text).await.unwrap();
@@ -77,14 +126,14 @@ async fn diff_status(api: &Api, commit: &str) -> u16 {
 }
 
 /// Waits until both disks have a current mirror of each repository, and no other mirror.
-async fn wait_for_standbys(cluster: &Cluster, num_repos: usize) -> Vec<MirrorCopy> {
+pub async fn wait_for_standbys(cluster: &Cluster, num_repos: usize) -> Vec<MirrorCopy> {
     let are_current = async || {
         let all = copies(cluster).await?;
         let is_current = |pair: &[MirrorCopy]| {
             pair[0].version == pair[1].version && pair[0].is_owner != pair[1].is_owner
         };
         ensure!(all.len() == 2 * num_repos && all.chunks(2).all(is_current), "{all:?}");
-        for name in ["ingest", "ingest-2"] {
+        for name in INGESTS {
             ensure!(
                 fs::read_dir(cluster.data_of(name).join("ingest/mirrors"))?.count() == num_repos
             );

@@ -46,6 +46,7 @@ impl Folder {
             limits: Limits::new(MAX_FILE_BYTES),
             facts: Default::default(),
             defer_reads,
+            skips_fetch: false,
         };
         self.source.snapshot(&options, &AtomicBool::new(false), &self.progress).unwrap()
     }

@@ -3,25 +3,17 @@
 use super::{lacks, lanes::Lanes, unavailable};
 use crate::roles::{ingest_settings::settings, plugins::current_filter};
 use async_trait::async_trait;
-use ax_cluster::{
-    Cluster, ClusterError, IngestCheckpoint, LockHolder, Member, MirrorCopy, Registration, Row,
-    Table,
-};
+use ax_cluster::{Cluster, ClusterError, IngestCheckpoint, Registration, Row, Table};
 use ax_config::Config;
 use ax_content::UsedFilters;
-use ax_ingest::replicas::CLAIMS;
+use ax_ingest::replicas::MirrorGate;
 use ax_model::CodedError;
 use ax_plugins::Plugins;
 use ax_proto::search::{HistoryRequest, HistoryResponse};
 use ax_search::root::History;
 use ax_telemetry::blocking;
 use bytes::Bytes;
-use std::{path::PathBuf, time::Duration};
-use tokio::time::{Instant, sleep};
-
-/// How long a request waits for an outdated mirror. A standby is usually fetching already.
-const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(4);
-const CATCH_UP_POLL: Duration = Duration::from_millis(50);
+use std::path::PathBuf;
 
 pub(super) struct Local {
     cluster: Cluster,
@@ -35,18 +27,7 @@ pub(super) struct Local {
 struct Tables {
     registrations: Table<Registration>,
     filters: Table<CheckpointFilters>,
-    copies: Table<MirrorCopy>,
-    holders: Table<LockHolder>,
-    members: Table<Member>,
-}
-
-impl Tables {
-    /// Checks whether the owner publishes no versions, because it runs an older release or has no history.
-    fn has_silent_owner(&self, name: &str) -> bool {
-        self.holders.rows().get(&format!("{CLAIMS}{name}")).is_some_and(|LockHolder(owner)| {
-            self.members.rows().values().any(|member| member.id == *owner && member.disk.is_empty())
-        })
-    }
+    gate: MirrorGate,
 }
 
 #[derive(Clone, PartialEq)]
@@ -79,9 +60,7 @@ impl Local {
             tables: Some(Tables {
                 registrations: cluster.table(),
                 filters: cluster.view(),
-                copies: cluster.table(),
-                holders: cluster.view(),
-                members: cluster.table(),
+                gate: MirrorGate::new(cluster, self.data_dir.clone()),
             }),
             ..self
         }
@@ -118,41 +97,11 @@ impl Local {
         Ok(UsedFilters::of([&checkpoint.value]))
     }
 
-    /// Waits until the mirror, if there is one, has the newest version known here or to the sender.
-    async fn require_current(
+    async fn read(
         &self,
-        registration: &Registration,
-        requested: u64,
-    ) -> Result<(), CodedError> {
-        let Some(tables) = &self.tables else { return Ok(()) };
-        let version = || ax_git_service::mirror_version(&self.data_dir, registration);
-        if tables.has_silent_owner(&registration.name) && version().is_some() {
-            return Err(unavailable("the repository's owner does not replicate its mirror"));
-        }
-        let wanted = tables
-            .copies
-            .of_repository(&registration.name)
-            .first()
-            .map_or(0, |copy| copy.version)
-            .max(requested);
-        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
-        while version().is_some_and(|version| version < wanted) {
-            if Instant::now() > deadline {
-                return Err(unavailable(
-                    "no running ingest process has a current mirror of the repository",
-                ));
-            }
-            sleep(CATCH_UP_POLL).await;
-        }
-        Ok(())
-    }
-}
-
-#[async_trait]
-impl History for Local {
-    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
-        let registration = self.registration(&request).await?;
-        self.require_current(&registration, request.mirror_version).await?;
+        registration: Registration,
+        request: HistoryRequest,
+    ) -> Result<HistoryResponse, CodedError> {
         let used = self.used_filters(&request.repo).await?;
         let turn = self.lanes.enter(request.part()).await?;
         let state = self
@@ -166,5 +115,17 @@ impl History for Local {
             ax_git_service::read(&data_dir, &registration, &request, &filter)
         })
         .await?
+    }
+}
+
+#[async_trait]
+impl History for Local {
+    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
+        let (registration, version) = (self.registration(&request).await?, request.mirror_version);
+        let reading = self.read(registration.clone(), request);
+        match &self.tables {
+            Some(tables) => tables.gate.read(&registration, version, reading).await,
+            None => reading.await,
+        }
     }
 }

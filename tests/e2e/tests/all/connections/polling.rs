@@ -70,6 +70,36 @@ async fn push_is_found_by_its_push_time() {
     api.wait_for_count(WORD, 2 * COUNT as u64, WITHIN).await.unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn restart_fetches_only_the_repositories_that_were_pushed_to() {
+    const COUNT: usize = 14;
+    let host = &Double::start("github", COUNT).await;
+    let repo = own_repo(host, 0).await;
+    host.state().repos.values_mut().for_each(|it| it.pushed_at = Some("2020-01-01T00:00:00Z"));
+    let (mut server, _) = serve(&[host], &declared(host, "[cluster]\nlease_ttl_ms = 10000")).await;
+    server.api().wait_for_count(WORD, COUNT as u64, WITHIN).await.unwrap();
+    for id in 0..COUNT {
+        server.imported(&host.name(&format!("acme/r{id}"))).await.unwrap();
+    }
+
+    server.process().kill9().unwrap();
+    push(&repo, "b.txt").await;
+    host.change(0, |it| it.pushed_at = Some("2999-01-01T00:00:00Z"));
+    let before = host.state().num_fetches;
+    server.kill_and_restart().await.unwrap();
+    server.api().wait_for_count(WORD, COUNT as u64 + 1, WITHIN).await.unwrap();
+    let has_checked_all = async || {
+        let (_, metrics) = server.api().get_text("/metrics", &[]).await?;
+        let count = metrics.lines().find_map(|it| it.strip_prefix("ax_ingest_step_seconds_count "));
+        ensure!(count.is_some_and(|count| count.parse::<usize>().unwrap() >= COUNT), "{count:?}");
+        Ok(())
+    };
+    eventually(WITHIN, "every repository is taken over", has_checked_all).await.unwrap();
+    // On a busy machine, a few repositories get their turn for a poll.
+    let num_fetches = host.state().num_fetches - before;
+    assert!(num_fetches < COUNT / 2, "{num_fetches}");
+}
+
 /// Reads a number from the environment. `minimum` is also the default.
 fn read_size(variable: &str, minimum: u64) -> u64 {
     let size: u64 =

@@ -65,6 +65,43 @@ async fn secret_is_erased_from_every_disk_the_topic_and_the_bucket() {
     api.wait_for_count("harmless", 21, WITHIN).await.unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn purge_reaches_both_mirrors_although_one_was_down() {
+    let variables = vec![("AX_INGEST__POLL_REMOTE_SECONDS", "1".to_owned())];
+    let settings = Settings { variables, shards: 1, has_own_broker: true, ..Settings::default() };
+    let mut cluster = Cluster::start("purge-mirrors", settings).await.unwrap();
+    cluster.start_anew("ingest-2", ax_e2e::ax::binary().await.unwrap()).await.unwrap();
+    let api = &cluster.api("query-1").unwrap();
+    let repo = repo_with_files(&cluster.repos(), "shop").await;
+    api.register(&format!("file://{}", repo.path().display()), "shop").await.unwrap();
+    let disks = ["ingest", "ingest-2"].map(|name| cluster.data_of(name));
+    let wait_for_secret = async |expected: [bool; 2]| {
+        let check = async || {
+            let found = disks.each_ref().map(|disk| !copies_in(disk).is_empty());
+            ensure!(found == expected, "{found:?}");
+            Ok(())
+        };
+        eventually(WITHIN, "the expected mirrors have the secret", check).await.unwrap();
+    };
+    for is_down in [false, true] {
+        // A blob that was purged before would not be indexed again.
+        repo.write("keys/small.env", format!("leaked = {SECRET} {is_down}\n")).unwrap();
+        repo.commit("oops").await.unwrap();
+        let blob = id_of(&repo, "HEAD:keys/small.env").await;
+        wait_for_secret([true, true]).await;
+        force_push(&repo).await;
+        prune(&repo).await;
+        if is_down {
+            cluster.kill9("ingest-2").unwrap();
+        }
+        purge(api, &format!("shop --blob {blob}"), 0).await;
+        assert_eq!(disks.each_ref().map(|disk| !copies_in(disk).is_empty()), [false, is_down]);
+    }
+    cluster.restart("ingest-2").await.unwrap();
+    wait_for_secret([false, false]).await;
+    crate::mirrors::wait_for_standbys(&cluster, 1).await;
+}
+
 /// Purges `keys`, and kills the leader while the purge waits for the indexers. Returns the report.
 async fn purge_across_a_crash(cluster: &mut Cluster, api: &Api) -> Value {
     let indexers = ["indexer-1", "indexer-2"];
