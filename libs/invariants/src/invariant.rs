@@ -48,6 +48,7 @@ invariants! {
          exists, and never served"
     I16 "A plugin failure does not affect other queries"
     I17 "Every pushed commit that matches a monitor is delivered, always with the same event ID"
+    I18 "No mirror answers with refs older than the newest version that the query node knows"
 }
 
 /// Evidence that an invariant does not hold.

@@ -3,6 +3,7 @@
 use crate::{
     damage::{self, Damage},
     kernel,
+    mirrors::MirrorFault,
     network::{Harm, Mishap, Outage, Service, Trap},
     process::Machine,
     random, trace,
@@ -16,7 +17,7 @@ pub const MAX_SKEW_MS: i64 = 2_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// Unless it is a query node, the writes to its disk are torn, too.
+    /// Unless it is a query node or has mirrors, the writes to its disk are torn, too.
     Kill,
     KillAtCall,
     /// A query node is killed, and files on its disk are lost, cut off or have a flipped bit.
@@ -41,6 +42,7 @@ pub enum Fault {
     StreamMostLost,
     StreamRecreated,
     Damage(Damage),
+    Mirror(MirrorFault),
 }
 
 /// Each fault, and how often it comes in a scenario that has it.
@@ -105,6 +107,12 @@ impl Fault {
         mix
     }
 
+    /// The same for seeds with mirrors.
+    pub fn draw_mix_with_mirrors() -> Vec<Self> {
+        let own = MirrorFault::WEIGHTS.map(|(fault, weight)| vec![Self::Mirror(fault); weight]);
+        [Self::draw_mix(), own.concat()].concat()
+    }
+
     /// `longest` bounds the time that the fault lasts.
     pub fn inject(self, world: &mut World, longest: Duration) -> io::Result<()> {
         trace::note(format_args!("FAULT {self:?}"));
@@ -115,7 +123,8 @@ impl Fault {
         match self {
             Self::Kill => {
                 machine.kill();
-                if machine.role != Role::Query {
+                let has_mirrors = machine.role == Role::Ingest && world.mirrors.is_enabled;
+                if machine.role != Role::Query && !has_mirrors {
                     each_file(&machine.disk(), &tear)?;
                 }
             }
@@ -148,6 +157,7 @@ impl Fault {
             Self::StreamMostLost => world.stream.elect(random::number(20..=100)),
             Self::StreamRecreated => world.stream.create(world.stream.partitions()),
             Self::Damage(damage) => damage.inject(world, time),
+            Self::Mirror(fault) => fault.inject(world, time),
         }
         Ok(())
     }

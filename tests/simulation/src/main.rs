@@ -8,6 +8,7 @@ mod damage;
 mod faults;
 mod invariants;
 mod kernel;
+mod mirrors;
 mod monitors;
 mod network;
 mod operator;

@@ -2,6 +2,7 @@
 
 use crate::{
     kernel::{self, ThreadId},
+    mirrors::HistoryServer,
     random, roles,
     scenario::Settings,
     trace,
@@ -37,17 +38,42 @@ pub struct Machine {
     pub disk_full_until: Duration,
     /// Of a query node, for other roots.
     pub node: Option<(Handle, Weak<QueryNode>)>,
+    /// Of an ingest process that has mirrors, for query nodes.
+    pub history: Option<HistoryServer>,
+    pub host_unreachable_until: Duration,
+    num_lost_disks: u32,
 }
 
 impl Machine {
     pub fn new(number: usize, role: Role) -> Self {
         let (start_at, shutdown) = (random::millis(0..=500), CancellationToken::new());
         let (thread, node, disk_full_until) = Default::default();
-        Self { role, number, num_starts: 0, thread, start_at, shutdown, disk_full_until, node }
+        Self {
+            role,
+            number,
+            num_starts: 0,
+            thread,
+            start_at,
+            shutdown,
+            disk_full_until,
+            node,
+            history: None,
+            host_unreachable_until: Duration::ZERO,
+            num_lost_disks: 0,
+        }
     }
 
     pub fn disk(&self) -> PathBuf {
-        format!("disk{}", self.number).into()
+        match self.num_lost_disks {
+            0 => format!("disk{}", self.number).into(),
+            count => format!("disk{}-{count}", self.number).into(),
+        }
+    }
+
+    /// Kills the process, and gives the next one an empty disk.
+    pub fn replace_disk(&mut self) {
+        self.kill();
+        self.num_lost_disks += 1;
     }
 
     /// The id of its last process.
@@ -90,7 +116,7 @@ impl Machine {
         let Some(thread) = self.thread.take() else { return };
         trace::note(format_args!("{} is gone", self.id()));
         kernel::stop(thread, Duration::MAX);
-        self.node = None;
+        (self.node, self.history) = (None, None);
         self.start_at = kernel::now() + random::millis(100..=6_000);
     }
 

@@ -1,7 +1,7 @@
 //! Real git repositories with one branch, whose content is known.
 
-use crate::monitors;
 use crate::{kernel, random, roles::INLINE_BYTES, trace, world::world};
+use crate::{mirrors, monitors};
 use anyhow::{Result, anyhow};
 use gix::{
     ObjectId,
@@ -27,6 +27,7 @@ impl Repository {
     pub fn create(name: &str) -> Result<Self> {
         fs::create_dir_all(format!("{name}/objects"))?;
         fs::create_dir_all(format!("{name}/refs/heads"))?;
+        fs::create_dir_all(format!("{name}/refs/tags"))?;
         fs::write(format!("{name}/HEAD"), "ref: refs/heads/main\n")?;
         fs::write(format!("{name}/config"), "[core]\nbare = true\n")?;
         let git = gix::open_opts(name, gix::open::Options::isolated())?;
@@ -38,9 +39,10 @@ impl Repository {
         Ok(repository)
     }
 
-    /// The path of a repository. It gets into segments, and so has to be the same in every run.
+    /// The path or URL of a repository. It gets into segments, and so has to be the same in every run.
     pub fn source(name: &str) -> String {
-        format!("/proc/self/cwd/{name}")
+        let scheme = if world().mirrors.is_enabled { "file://" } else { "" };
+        format!("{scheme}/proc/self/cwd/{name}")
     }
 
     /// Changes some files, or reverts the last push: then what was half emitted differs from both states.
@@ -82,13 +84,20 @@ impl Repository {
             self.commits.pop(); // a force push
         }
         let parent = self.commits.last().map(|id| format!("parent {id}\n")).unwrap_or_default();
-        let commit = format!("tree {tree}\n{parent}author {who}\ncommitter {who}\n\nPush\n");
+        // With mirrors, even a revert within the same second must be another commit.
+        let has_mirrors = world().mirrors.is_enabled;
+        let body = if has_mirrors { format!("\n{:?}\n", kernel::now()) } else { String::new() };
+        let commit = format!("tree {tree}\n{parent}author {who}\ncommitter {who}\n\nPush\n{body}");
         let commit = self.write(Kind::Commit, commit.as_bytes())?;
         trace::note(format_args!("PUSH {}:{shown}", self.name));
         trace::count("pushes");
         if has_history {
             self.commits.push(commit.to_string());
             monitors::note_push(self);
+        }
+        if has_mirrors {
+            world().mirrors.note_push(&self.name, commit);
+            fs::write(format!("{}/refs/tags/{}", self.name, mirrors::TAG), format!("{commit}\n"))?;
         }
         Ok(fs::write(format!("{}/refs/heads/main", self.name), format!("{commit}\n"))?)
     }

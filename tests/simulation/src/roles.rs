@@ -4,6 +4,7 @@
 use crate::monitors;
 use crate::{
     backends::{BucketClient, EtcdClient, LeafClient, StreamClient},
+    mirrors::{self, HistoryServer},
     process::Process,
     scenario::Settings,
     searcher,
@@ -11,7 +12,7 @@ use crate::{
 };
 use anyhow::Result;
 use ax_changes::ChangeLog;
-use ax_cluster::{Cluster, Member, Role, Shape, replication::Replicator};
+use ax_cluster::{Cluster, Member, MirrorCopy, Role, Shape, replication::Replicator};
 use ax_coordinator::{Coordinator, CoordinatorConfig, OpenLog};
 use ax_indexer::{Indexer, IndexerConfig, IndexerDeps};
 use ax_ingest::{IngestConfig, IngestService, cluster::ClusterRecords};
@@ -127,21 +128,38 @@ impl Host {
             // Two would contend for a lock of `parking_lot`, whose fairness depends on its address.
             readers: 1,
             local_poll: Duration::from_secs(1),
+            remote_poll: Duration::from_secs(2),
             retry_max: Duration::from_secs(5),
             append_retry_for: Duration::from_secs(3),
             ..IngestConfig::default()
         };
         let (process, store) = (&self.process, self.process.store());
-        let records =
-            ClusterRecords::new(process.cluster(), store.clone(), &*process.id, LEASE_TTL);
+        let machine = process.machine.filter(|_| world().mirrors.is_enabled);
+        let mut member = self.member(Role::Ingest);
+        let own = machine.map(|machine| {
+            let (node, disk) = (format!("node{machine}"), self.disk.display().to_string());
+            (member.id, member.disk) = (format!("{node}-{}", process.id), disk.clone());
+            let server = HistoryServer::start(&process.cluster(), self.disk.clone());
+            world().machines[machine].history = Some(server);
+            MirrorCopy { node, disk, ..MirrorCopy::default() }
+        });
+        let records = ClusterRecords::new(process.cluster(), store.clone(), &member.id, LEASE_TTL);
+        let records = Arc::new(match own {
+            Some(own) => records.replicating(own),
+            None => records,
+        });
         let deps = ax_ingest::Deps {
             log: process.log(),
             blobs: Arc::new(store),
-            records: Arc::new(records),
+            records: records.clone(),
             router: Router::new(self.settings.shards),
             generation: Generation::FIRST,
         };
-        let (service, _handle) = IngestService::new(deps, config);
+        let (service, handle) = IngestService::new(deps, config);
+        if machine.is_some() {
+            tokio::spawn(mirrors::stay_member(process.cluster(), member, LEASE_TTL));
+            tokio::spawn(ax_ingest::sharing::run(records, handle.clone(), self.disk.clone()));
+        }
         service.run(self.shutdown.clone()).await;
         Ok(())
     }
@@ -171,6 +189,9 @@ impl Host {
         }
         if world().commits.is_enabled {
             monitors::start(&self.process, node.clone());
+        }
+        if world().mirrors.is_enabled {
+            tokio::spawn(mirrors::send_requests(self.process.clone()));
         }
         self.shutdown.run_until_cancelled(searcher::run(self, &node)).await;
         node.start_leaving();

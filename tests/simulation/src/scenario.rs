@@ -5,7 +5,7 @@ use crate::{
     damage,
     faults::Fault,
     invariants::{self, Files},
-    kernel, network, operator,
+    kernel, mirrors, network, operator,
     process::{self, Machine},
     random,
     repository::Repository,
@@ -54,6 +54,8 @@ pub fn run(seed: Seed, is_printed: bool) -> ! {
     trace::start(is_printed);
     // This thread may have drawn the keys of its hash tables already, from the real system.
     world().commits.is_enabled = !seed.damage && seed.number.is_multiple_of(5);
+    world().mirrors.is_enabled = !seed.damage && seed.number % 10 == 6;
+    kernel::before_fetch(mirrors::connect);
     kernel::spawn("scenario", move || {
         let played = process::runtime("scenario").block_on(play(seed.damage));
         trace::end(played.err().map(|error| format!("scenario: {error:#}")))
@@ -84,7 +86,7 @@ async fn play(has_damage: bool) -> Result<()> {
 }
 
 fn build_cluster(has_damage: bool) -> Settings {
-    let settings = Settings {
+    let mut settings = Settings {
         shards: random::pick(&[1, 1, 1, 2, 2]),
         batch_records: random::pick(&[3, 1_000, 1_000]),
         has_jobs: random::chance(30) && !has_damage,
@@ -94,10 +96,17 @@ fn build_cluster(has_damage: bool) -> Settings {
         compression: random::pick(&[Compression::None, Compression::default()]),
         calm_at: Duration::from_secs(random::pick(&[8, 8, 8, 12, 12, 12, 12, 20, 20, 20, 30, 70])),
     };
+    if world().mirrors.is_enabled {
+        settings.calm_at += Duration::from_secs(15); // Rebalancing starts after ten seconds.
+    }
     trace::note(format_args!("{settings:?}"));
     let roles = [Role::Coordinator, Role::Indexer, Role::Ingest, Role::Query];
-    let roles = roles.into_iter().flat_map(|role| vec![role; random::pick(&[1, 2, 2, 2, 3])]);
     let mut world = world();
+    let has_mirrors = world.mirrors.is_enabled;
+    let rare_count = |role| if role == Role::Ingest && has_mirrors { 3 } else { 1 };
+    let roles = roles
+        .into_iter()
+        .flat_map(|role| vec![role; random::pick(&[rare_count(role), 2, 2, 2, 3])]);
     world.machines = roles.enumerate().map(|(number, role)| Machine::new(number, role)).collect();
     world.stream.create(settings.shards);
     world.checker.retention = settings.retention;
@@ -132,7 +141,13 @@ async fn push(repositories: &mut [Repository], until: Duration) -> Result<()> {
 }
 
 async fn inject_faults(settings: Settings) -> Result<()> {
-    let mix = if settings.has_damage { Fault::draw_mix_with_damage() } else { Fault::draw_mix() };
+    let mix = if settings.has_damage {
+        Fault::draw_mix_with_damage()
+    } else if world().mirrors.is_enabled {
+        Fault::draw_mix_with_mirrors()
+    } else {
+        Fault::draw_mix()
+    };
     let (until, longest_gap_ms) = (settings.calm_at, random::pick(&[1_500, 3_000, 6_000]));
     while next_turn(longest_gap_ms, until).await {
         let left = until.saturating_sub(kernel::now());
@@ -160,6 +175,7 @@ async fn settle(settings: Settings, repositories: &[Repository]) -> Result<()> {
         pause(2 * TICK).await;
         let generations = operator::generations(settings).await?;
         let checked = invariants::check_settled(&world(), &generations, &files);
+        let checked = checked.and_then(|()| mirrors::check_settled(&world(), repositories));
         match checked.and_then(|()| monitors::check_settled(&world(), repositories)) {
             Ok(()) => return Ok(()),
             Err(violation) if kernel::now() > deadline => trace::end(Some(violation.to_string())),

@@ -19,6 +19,7 @@ pub struct World {
     pub checker: Checker,
     /// The commits that monitors and history searches have reported.
     pub commits: crate::monitors::Observed,
+    pub mirrors: crate::mirrors::Observed,
 }
 
 /// The world of this run. Must not be held while the thread waits.

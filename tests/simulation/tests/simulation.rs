@@ -30,6 +30,7 @@ fn seeds_with_damage_keep_the_invariants() {
 fn a_seed_gives_the_same_trace_again() {
     simulate(&format!("{} --twice", seeds(1, 4)));
     simulate(&format!("--damage {} --twice", seeds(1, 2)));
+    simulate("seeds 1 --from 6 --twice"); // with mirrors
 }
 
 /// The release checks build and run the planted bugs. This test only keeps their patches current.

@@ -188,6 +188,7 @@ impl Coordination for EtcdClient {
             let outcome = world.etcd.write(write.clone())?;
             if let CasOutcome::Done(_) = outcome {
                 world.checker.check_record(&world.etcd, &write.key);
+                world.mirrors.check_record(&world.etcd, &write.key);
             }
             Ok(outcome)
         };

@@ -8,10 +8,12 @@
 //! tasks, which would deadlock; and a task cannot be killed without running its destructors.
 
 mod disks;
+mod programs;
 mod scheduler;
 mod system;
 
 pub use disks::{set_full_disks, take_refused_writes};
+pub use programs::before_fetch;
 use rand::RngCore;
 use scheduler::Scheduler;
 pub use scheduler::ThreadId;
@@ -79,6 +81,14 @@ pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> ThreadId {
 /// its next wait.
 pub fn stop(thread: ThreadId, until: Duration) {
     with(|scheduler| scheduler.stop(thread, until));
+}
+
+/// Blocks this thread for `time`, and for as long as its process is stopped then.
+pub fn sleep(time: Duration) {
+    let Some(me) = CURRENT.get() else { return };
+    wait(me, 0, Some(now() + time));
+    with(|scheduler| scheduler.stop_with_process(me));
+    wait(me, 0, Some(now()));
 }
 
 /// Whether a thread is stopped now, or has ended.

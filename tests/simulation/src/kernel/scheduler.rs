@@ -132,6 +132,10 @@ impl Scheduler {
         thread.stopped_until = thread.stopped_until.max(until);
     }
 
+    pub fn stop_with_process(&mut self, id: ThreadId) {
+        self.stop(id, self.threads[self.threads[id.0].process.0].stopped_until);
+    }
+
     pub fn is_stopped(&self, id: ThreadId) -> bool {
         self.threads[id.0].stopped_until > self.now
     }

@@ -206,7 +206,7 @@ pub(super) unsafe fn real_syscall(number: c_long, [a, b, c, d, e, f]: [usize; 6]
 }
 
 /// The C library's own function, whose type must be `F`. Not in a `OnceLock`, which may wait through [`syscall`].
-unsafe fn original<F>(name: &CStr, cache: &AtomicPtr<c_void>) -> F {
+pub(super) unsafe fn original<F>(name: &CStr, cache: &AtomicPtr<c_void>) -> F {
     let mut found = cache.load(Ordering::Relaxed);
     if found.is_null() {
         found = unsafe { libc::dlsym(libc::RTLD_NEXT, name.as_ptr()) };
