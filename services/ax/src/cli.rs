@@ -127,7 +127,7 @@ pub enum Command {
     Generation(GenerationArgs),
     /// Tell a process to hand over its work and exit, and wait until it has done so.
     Drain(DrainArgs),
-    /// Test failover: take down a redundant process and report the effect on searches. See
+    /// Test failover: take down a redundant process and report the effect on reads. See
     /// docs/guides/drills.md.
     Drill(DrillArgs),
     /// Run a standalone server, with all roles in one process and embedded backends.

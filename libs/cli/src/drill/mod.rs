@@ -1,19 +1,23 @@
-//! The `ax drill` command, which takes down a redundant process and checks that searches are
+//! The `ax drill` command, which takes down a redundant process and checks that reads are
 //! unaffected.
 
 mod catalogue;
+mod load;
 mod probe;
 mod report;
 mod run;
+mod signals;
 #[cfg(test)]
 mod tests;
 use crate::ServerArgs;
-use ax_client::{ApiError, Client};
+use ax_client::ApiError;
 use ax_terminal::{options::parse_duration, out::line};
 use catalogue::Drill;
 use clap::{Args, Subcommand, ValueEnum as _};
+use load::{LoadOptions, command::LoadArgs};
+use serde::Serialize;
 use serde_json::json;
-use std::{process::ExitCode, time::Duration};
+use std::{fmt::Display, process::ExitCode, time::Duration};
 
 /// Arguments of `ax drill`.
 #[derive(Debug, Args)]
@@ -35,10 +39,16 @@ enum Action {
     /// started.
     ///
     /// By default, the drill drains the process, which requires the admin token or an operator key.
-    /// Use --inject to cause a different fault. Ctrl-C or the first failed search aborts the drill.
+    /// Use --inject to cause a different fault. Ctrl-C or the first failed request aborts the drill.
     /// Kubernetes restarts a drained process automatically; elsewhere, pass a restart command with
     /// --heal.
     Run(RunArgs),
+    /// Send every kind of read and check the responses, without injecting a fault. Exit status: 0
+    /// passed, 1 failed, 2 not started.
+    ///
+    /// Run this command during an upgrade or your own failover test. It prints "the load is running"
+    /// once it has recorded the expected responses.
+    Load(LoadArgs),
 }
 
 #[derive(Debug, Args)]
@@ -57,9 +67,8 @@ struct RunArgs {
     /// the drill is aborted.
     #[arg(long, value_name = "COMMAND")]
     heal: Option<String>,
-    /// Query to run five times per second during the drill.
-    #[arg(long, default_value = "file:README")]
-    query: String,
+    #[command(flatten)]
+    load: LoadOptions,
     /// Timeout for each step: a shell command, the takeover and the recovery.
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = parse_duration)]
     within: Duration,
@@ -77,17 +86,27 @@ struct RunArgs {
 
 /// Runs `ax drill`.
 pub async fn run(args: DrillArgs) -> Result<ExitCode, ApiError> {
-    let Action::Run(options) = &args.action else {
-        list(args.json);
-        return Ok(ExitCode::SUCCESS);
-    };
-    let report = run::run(&Client::new(&args.server.server)?, options).await?;
-    if args.json {
-        line(json!(report))
-    } else {
-        line(&report)
-    }
-    Ok(report.exit_code())
+    let server = &args.server.server;
+    Ok(match &args.action {
+        Action::List => {
+            list(args.json);
+            ExitCode::SUCCESS
+        }
+        Action::Run(options) => {
+            let report = run::run(server, options).await?;
+            print(&report, args.json);
+            report.verdict.exit_code()
+        }
+        Action::Load(options) => {
+            let report = load::command::run(server, options).await?;
+            print(&report, args.json);
+            report.verdict.exit_code()
+        }
+    })
+}
+
+fn print(report: &(impl Display + Serialize), as_json: bool) {
+    if as_json { line(json!(report)) } else { line(report) }
 }
 
 fn list(as_json: bool) {

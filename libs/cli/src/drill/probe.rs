@@ -1,11 +1,17 @@
 //! Runs searches during a drill and validates each response.
 
+use super::report::Searches;
 use ax_api::{endpoints::SEARCH, status::StatusBody};
 use ax_client::Client;
 use ax_invariants::{Coverage, Invariant};
 use ax_model::{Generation, Sharding, VersionToken};
 use serde_json::json;
-use std::time::Instant;
+use std::time::{Duration, Instant};
+use tokio_util::sync::CancellationToken;
+
+const SEARCH_EVERY: Duration = Duration::from_millis(200);
+/// Number of searches that must succeed before the fault is injected.
+const SEARCHES_BEFORE: usize = 10;
 
 /// The invariants that can be checked without knowing which files are indexed.
 pub const CHECKED: [Invariant; 3] = [Invariant::I6, Invariant::I7, Invariant::I8];
@@ -16,6 +22,8 @@ pub struct Probe<'a> {
     sharding: Sharding,
     /// Version token from the previous response, which the next search waits for.
     token: Option<VersionToken>,
+    /// Whether the query has found a file, after which an empty result is wrong.
+    has_matched: bool,
 }
 
 /// The latency and outcome of one search.
@@ -28,10 +36,40 @@ impl<'a> Probe<'a> {
     pub fn new(api: &'a Client, query: &'a str, status: &StatusBody) -> Self {
         let generation = Generation(status.generation);
         let sharding = Sharding { generation, ..Sharding::first(status.shards.len() as u32) };
-        Self { api, query, sharding, token: None }
+        Self { api, query, sharding, token: None, has_matched: false }
     }
 
-    pub async fn search(&mut self) -> Sample {
+    /// Runs the searches before the fault, and returns the first failure.
+    pub async fn search_before(&mut self) -> Result<Searches, String> {
+        let mut searches = Searches::default();
+        for _ in 0..SEARCHES_BEFORE {
+            let sample = self.search().await;
+            searches.add(&sample);
+            sample.failure.map_or(Ok(()), Err)?;
+        }
+        Ok(searches)
+    }
+
+    /// Searches until `done`, and reports the first failure. Waits for the last search, so that a
+    /// hung search cannot pass the drill.
+    pub async fn search_until(
+        mut self,
+        done: &CancellationToken,
+        on_failure: &dyn Fn(&str),
+    ) -> Searches {
+        let mut searches = Searches::default();
+        while !done.is_cancelled() {
+            let sample = self.search().await;
+            searches.add(&sample);
+            if let Some(why) = sample.failure.filter(|_| searches.failed == 1) {
+                on_failure(&why);
+            }
+            tokio::time::sleep(SEARCH_EVERY).await;
+        }
+        searches
+    }
+
+    async fn search(&mut self) -> Sample {
         let began = Instant::now();
         let failure = self.ask().await.err();
         Sample { took_ms: began.elapsed().as_millis() as u64, failure }
@@ -63,6 +101,11 @@ impl<'a> Probe<'a> {
             Some(gap) => {
                 Err(format!("a search returned partial results: shard {}, {}", gap.shard, gap.code))
             }
+            None if summary.num_files > 0 => {
+                self.has_matched = true;
+                Ok(())
+            }
+            None if self.has_matched => Err("a search no longer finds any file".to_owned()),
             None => Ok(()),
         }
     }

@@ -2,11 +2,17 @@
 
 use super::{
     catalogue::Description,
+    load::Tally,
     probe::{CHECKED, Sample},
 };
 use ax_terminal::out::visible;
 use serde::Serialize;
-use std::{fmt, io::Write as _, process::ExitCode, time::Instant};
+use std::{
+    fmt,
+    io::Write as _,
+    process::ExitCode,
+    time::{Duration, Instant},
+};
 
 #[derive(Debug, Serialize)]
 pub struct Report {
@@ -15,12 +21,13 @@ pub struct Report {
     began_at_ms: i64,
     #[serde(skip)]
     began: Instant,
-    verdict: Verdict,
+    pub verdict: Verdict,
     /// Why the drill failed or was aborted.
     reason: String,
     timeline: Vec<Event>,
     pub searches_before: Searches,
     pub searches_during: Searches,
+    pub reads: Tally,
     /// Any problem that remains after the drill. Empty if the cluster has fully recovered.
     pub left_over: String,
 }
@@ -61,6 +68,7 @@ impl Report {
             timeline: Vec::new(),
             searches_before: Searches::default(),
             searches_during: Searches::default(),
+            reads: Tally::default(),
             left_over: String::new(),
         }
     }
@@ -68,8 +76,7 @@ impl Report {
     /// Adds an event to the timeline and prints it as progress.
     pub fn note(&mut self, text: &str) {
         let after = self.began.elapsed();
-        // `eprintln!` would panic if the terminal has closed, and the fault must still be healed.
-        let _ = writeln!(std::io::stderr(), "{:6.1} s  {}", after.as_secs_f64(), one_line(text));
+        print_progress(after, text);
         self.timeline.push(Event { after_ms: after.as_millis() as u64, text: text.to_owned() });
     }
 
@@ -79,9 +86,22 @@ impl Report {
             (self.verdict, self.reason) = (verdict, reason.to_owned());
         }
     }
+}
 
-    pub fn exit_code(&self) -> ExitCode {
-        ExitCode::from(u8::from(matches!(self.verdict, Verdict::Failed | Verdict::Aborted)))
+impl Verdict {
+    pub fn exit_code(self) -> ExitCode {
+        ExitCode::from(u8::from(matches!(self, Self::Failed | Self::Aborted)))
+    }
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Ready => "ready (no changes made)",
+            Self::Passed => "passed",
+            Self::Failed => "failed",
+            Self::Aborted => "aborted",
+        })
     }
 }
 
@@ -92,17 +112,23 @@ impl Searches {
         self.total_ms += sample.took_ms;
         self.slowest_ms = self.slowest_ms.max(sample.took_ms);
     }
+
+    pub fn write_table(f: &mut fmt::Formatter<'_>, before: &Self, during: &Self) -> fmt::Result {
+        writeln!(f, "\n## Searches\n\n| when | searches | failed or partial | mean | slowest |")?;
+        writeln!(f, "|---|---|---|---|---|")?;
+        for (when, searches) in [("before", before), ("during", during)] {
+            let Self { count, failed, total_ms, slowest_ms } = *searches;
+            if let Some(mean_ms) = total_ms.checked_div(count) {
+                writeln!(f, "| {when} | {count} | {failed} | {mean_ms} ms | {slowest_ms} ms |")?;
+            }
+        }
+        Ok(())
+    }
 }
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let verdict = match self.verdict {
-            Verdict::Ready => "ready (no changes made)",
-            Verdict::Passed => "passed",
-            Verdict::Failed => "failed",
-            Verdict::Aborted => "aborted",
-        };
-        writeln!(f, "# Drill `{}`: {verdict}\n", self.drill.name)?;
+        writeln!(f, "# Drill `{}`: {}\n", self.drill.name, self.verdict)?;
         let facts = [
             ("Started", &*ax_common::time::format(self.began_at_ms)),
             ("Process", &self.member),
@@ -122,21 +148,19 @@ impl fmt::Display for Report {
                 one_line(text).replace('|', "\\|")
             )?;
         }
-        writeln!(f, "\n## Searches\n\n| when | searches | failed or partial | mean | slowest |")?;
-        writeln!(f, "|---|---|---|---|---|")?;
-        for (when, searches) in
-            [("before", &self.searches_before), ("during", &self.searches_during)]
-        {
-            let Searches { count, failed, total_ms, slowest_ms } = *searches;
-            if let Some(mean_ms) = total_ms.checked_div(count) {
-                writeln!(f, "| {when} | {count} | {failed} | {mean_ms} ms | {slowest_ms} ms |")?;
-            }
-        }
+        Searches::write_table(f, &self.searches_before, &self.searches_during)?;
         writeln!(f, "\nThe summary of each response was checked against these invariants:")?;
-        CHECKED.iter().try_for_each(|it| write!(f, "\n- {}: {}", it.name(), it.text()))
+        CHECKED.iter().try_for_each(|it| write!(f, "\n- {}: {}", it.name(), it.text()))?;
+        write!(f, "\n\n{}", self.reads)
     }
 }
 
-fn one_line(text: &str) -> String {
+/// Prints an event to standard error.
+pub fn print_progress(after: Duration, text: &str) {
+    // `eprintln!` would panic if the terminal has closed, and the fault must still be healed.
+    let _ = writeln!(std::io::stderr(), "{:6.1} s  {}", after.as_secs_f64(), one_line(text));
+}
+
+pub fn one_line(text: &str) -> String {
     visible(&text.replace('\n', ". ")).into_owned()
 }

@@ -4,8 +4,10 @@
 use super::{
     RunArgs,
     catalogue::{choose, node_name},
+    load::Load,
     probe::Probe,
     report::{Report, Verdict},
+    signals::Signals,
 };
 use crate::drain;
 use ax_api::{endpoints::GET_STATUS, status::StatusBody};
@@ -14,18 +16,20 @@ use nix::{
     sys::signal::{Signal, killpg},
     unistd::Pid,
 };
-use std::{cell::RefCell, convert::Infallible, io, process::Stdio, time::Duration};
+use std::{
+    cell::{Cell, RefCell},
+    convert::Infallible,
+    io,
+    process::Stdio,
+    time::Duration,
+};
 use tokio::{
     process::Command,
-    signal::unix::{SignalKind, signal},
     time::{sleep, timeout},
 };
 use tokio_util::sync::CancellationToken;
 
-const SEARCH_EVERY: Duration = Duration::from_millis(200);
 const STATUS_EVERY: Duration = Duration::from_millis(500);
-/// Number of searches that must succeed before the fault is injected.
-const SEARCHES_BEFORE: usize = 10;
 
 struct Run<'a> {
     api: &'a Client,
@@ -41,21 +45,20 @@ struct Run<'a> {
 }
 
 /// Runs a drill and returns its report. If it returns an error, nothing was changed.
-pub async fn run(api: &Client, args: &RunArgs) -> Result<Report, ApiError> {
+pub async fn run(server: &str, args: &RunArgs) -> Result<Report, ApiError> {
     let refused = |why: String| ApiError::Aborted(format!("cannot start the drill: {why}"));
+    let api = &Client::new(server)?;
     let status = api.call(GET_STATUS, []).send().await?;
     let member = choose(&status, args).map_err(refused)?;
     let mut report = Report::new(args.name.description(), &member);
-    let mut probe = Probe::new(api, &args.query, &status);
-    for _ in 0..SEARCHES_BEFORE {
-        let sample = probe.search().await;
-        report.searches_before.add(&sample);
-        sample.failure.map_or(Ok(()), |why| Err(refused(why)))?;
-    }
+    let mut probe = Probe::new(api, &args.load.query, &status);
+    report.searches_before = probe.search_before().await.map_err(refused)?;
+    let load = Load::prepare(server, &args.load).await?;
     let num_members = args.name.members(&status).len();
     let processes = ax_common::plural(num_members, "process");
     report.note(&format!("the cluster is healthy, with {processes} in this role"));
     if args.dry_run {
+        report.reads = load.into_tally();
         return Ok(report);
     }
     let (aborted, hurried) = Default::default();
@@ -63,14 +66,22 @@ pub async fn run(api: &Client, args: &RunArgs) -> Result<Report, ApiError> {
     let signals = run.watch_signals().map_err(|error| refused(error.to_string()))?;
     let done = CancellationToken::new();
     let steps = async { run.steps().await.map(|()| done.cancel()) };
-    tokio::select! {
-        ended = futures::future::try_join(steps, async {
-            run.search_until(probe, &done).await;
-            Ok(())
-        }) => ended?,
+    let requests = async {
+        // Only the first problem goes into the timeline. The tables have the others.
+        let has_failed = Cell::new(false);
+        let fail = |why: &str| {
+            if !has_failed.replace(true) {
+                run.fail(why);
+            }
+        };
+        Ok(futures::join!(probe.search_until(&done, &fail), load.run(&done, &fail)).0)
+    };
+    let ((), searches) = tokio::select! {
+        ended = futures::future::try_join(steps, requests) => ended?,
         never = signals => match never {},
     };
     let mut report = run.report.into_inner();
+    (report.searches_during, report.reads) = (searches, load.into_tally());
     report.decide(Verdict::Passed, "");
     Ok(report)
 }
@@ -158,33 +169,12 @@ impl Run<'_> {
         check(&self.api.call(GET_STATUS, []).send().await.map_err(|error| error.to_string())?.body)
     }
 
-    /// Searches until `done`. Waits for the last search, so that a hung search cannot pass the
-    /// drill.
-    async fn search_until(&self, mut probe: Probe<'_>, done: &CancellationToken) {
-        while !done.is_cancelled() {
-            let sample = probe.search().await;
-            self.report.borrow_mut().searches_during.add(&sample);
-            let is_first = self.report.borrow().searches_during.failed == 1;
-            if let Some(why) = sample.failure.filter(|_| is_first) {
-                self.fail(&why);
-            }
-            sleep(SEARCH_EVERY).await;
-        }
-    }
-
-    /// Installs handlers so that Ctrl-C, SIGTERM and SIGHUP abort the drill instead of killing the
-    /// process.
+    /// Makes a signal abort the drill instead of killing the process.
     fn watch_signals(&self) -> io::Result<impl Future<Output = Infallible>> {
-        let mut interrupt = signal(SignalKind::interrupt())?;
-        let mut terminate = signal(SignalKind::terminate())?;
-        let mut hangup = signal(SignalKind::hangup())?;
+        let mut signals = Signals::install()?;
         Ok(async move {
             loop {
-                tokio::select! {
-                    _ = interrupt.recv() => {}
-                    _ = terminate.recv() => {}
-                    _ = hangup.recv() => {}
-                }
+                signals.next().await;
                 if self.aborted.is_cancelled() {
                     self.hurried.cancel();
                 }
