@@ -8,7 +8,8 @@ source "$here/tools.sh"
 need_rust && need_python && need_javascript || die "this needs Rust's target for WebAssembly, pip and npm"
 work=$(mktemp -d)
 export XDG_CONFIG_HOME=$work/config AX_CLUSTER=$work/cluster AX_CLUSTER_PORT=${AX_CLUSTER_PORT:-7380}
-export AX_SERVER=http://127.0.0.1:$AX_CLUSTER_PORT
+AX_TOKEN=$("$here/../cluster/cluster.sh" token)
+export AX_SERVER=http://127.0.0.1:$AX_CLUSTER_PORT AX_TOKEN
 load=''
 end() {
   [ -z "$load" ] || kill "$load"
@@ -37,7 +38,8 @@ mkdir shop && cp -r "$here/../../docs" "$here/../../libs/store/src" shop
 echo '// SPDX-License-Identifier: MIT; OPS-7; https://bob:hunter22@db.example' >shop/src/marked.rs
 ax repos add "$work/shop" --wait >/dev/null
 sleep 1 # tidy: sleep: the second query node may be a moment behind
-python3 "$here/../kubernetes/load.py" "$AX_SERVER/api/v1/search?q=manifest" 20 1500 &
+# The plugins change the content of the other reads.
+"$AX_BIN" drill load --query manifest --query-only --duration 25m &
 load=$!
 five=(team-owners:python ticket-links:javascript secrets:rust recency-ranker:rust count-by:rust)
 for one in "${five[@]}"; do

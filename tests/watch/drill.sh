@@ -19,7 +19,8 @@ export AX_CLUSTER
 prometheus=http://127.0.0.1:$((AX_CLUSTER_PORT + 10021)) alertmanager=http://127.0.0.1:$((AX_CLUSTER_PORT + 10022))
 repository=$AX_CLUSTER/repository disk=$AX_CLUSTER/disk keys=$AX_CLUSTER/keys etcd=$((AX_CLUSTER_PORT + 10001))
 backup=$AX_CLUSTER/backup host_port=$((AX_CLUSTER_PORT + 10030))
-export AX_STORE__OTHERS=$backup
+AX_TOKEN=$("$root/tests/cluster/cluster.sh" token)
+export AX_STORE__OTHERS=$backup AX_TOKEN
 
 say() { printf '%s\n' "$*" >&2; }
 die() { say "drill: $*"; exit 1; }
@@ -79,7 +80,7 @@ declare -A faults=(
   [AxStoreAway]="the object store is killed"
   [AxShardBlocked]="Kafka is killed"
   [AxRoleMissing]="all indexers are killed"
-  [AxNoLeader]="the only coordinator is killed"
+  [AxNoLeader]="all coordinators are killed"
   [AxChangesSetAside]="the object store loses a large text, and the shards are built anew"
   [AxSearchPartial]="query nodes start with a deadline of 2 ms"
   [AxConnectionStuck]="a code host is away"
@@ -107,7 +108,7 @@ fault_AxShardBlocked() { cluster kill kafka; }
 mend_AxShardBlocked() { cluster start kafka; }
 
 fault_AxRoleMissing() { for name in $(processes indexer); do cluster kill "$name"; done; }
-fault_AxNoLeader() { cluster kill coordinator; }
+fault_AxNoLeader() { for name in $(processes coordinator); do cluster kill "$name"; done; }
 
 fault_AxChangesSetAside() {
   mv "$AX_CLUSTER/data/s3/buckets/automatosx/blobs" "$AX_CLUSTER/lost"

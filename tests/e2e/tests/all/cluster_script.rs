@@ -17,9 +17,10 @@ const DONE_WITHIN: Duration = Duration::from_secs(240);
 const SHOWN_WITHIN: Duration = Duration::from_secs(180);
 /// The offset of the internal ports from the load balancer's port.
 const BEHIND: u16 = 10_000;
-const NUM_BEHIND: u16 = 13;
-/// The HTTP ports of `query-1` and `query-2`, relative to [`BEHIND`].
-const QUERY_NODES: [u16; 2] = [9, 11];
+const NUM_BEHIND: u16 = 17;
+const NUM_PROCESSES: usize = 13;
+/// The HTTP ports of the query nodes, relative to [`BEHIND`].
+const QUERY_NODES: [u16; 3] = [9, 11, 15];
 const FILES: u64 = 5;
 
 /// The script with a folder and ports of its own. Dropping it stops what it started.
@@ -126,7 +127,7 @@ async fn a_cluster_by_script_survives_a_kill_and_leaves_nothing_behind() {
     let printed = script.ok(&["up"]).await.unwrap();
     let base = format!("http://127.0.0.1:{}", script.front);
     assert!(printed.contains(&base), "{printed}");
-    assert_eq!(script.running().unwrap().len(), 10, "{printed}");
+    assert_eq!(script.running().unwrap().len(), NUM_PROCESSES, "{printed}");
 
     let repo = GitRepo::init(folder.path().join("script"), "script").await.unwrap();
     for number in 0..FILES {
@@ -139,10 +140,14 @@ async fn a_cluster_by_script_survives_a_kill_and_leaves_nothing_behind() {
 
     let before = script.pids().unwrap();
     script.ok(&["down"]).await.unwrap();
-    assert_eq!(before.len(), 10);
+    assert_eq!(before.len(), NUM_PROCESSES);
     assert_eq!(script.running().unwrap(), Vec::<String>::new());
     let status = script.ok(&["status"]).await.unwrap();
-    assert_eq!(status.lines().filter(|line| line.contains(" down ")).count(), 10, "{status}");
+    assert_eq!(
+        status.lines().filter(|line| line.contains(" down ")).count(),
+        NUM_PROCESSES,
+        "{status}"
+    );
     script.ok(&["down"]).await.unwrap(); // a second time does no harm
 }
 
@@ -162,15 +167,18 @@ async fn a_taken_port_is_named(script: &Script) -> anyhow::Result<()> {
 /// Adds and searches a repository with the commands that `up` prints.
 async fn by_the_client(script: &Script, base: &str, repo: &GitRepo) -> anyhow::Result<()> {
     let source = repo.path().display().to_string();
-    let added = ax::client(base, &["repos", "add", &source, "--wait"]).await?;
+    let admin = Api::new(base)?.with_token(script.ok(&["token"]).await?.trim())?;
+    let added = admin.command(&["repos", "add", &source, "--wait"]).await?;
     ensure!(added.status.success(), "{added:?}");
-    // `--wait` waits for one query node, and the balancer can send the next request to the other.
+    // `--wait` waits for one query node, and the balancer can send the next request to another.
     for behind in QUERY_NODES {
         script.wait_until_node_has_all_files(behind).await?;
     }
     let found = ax::client(base, &["search", "content:script_needle", "--count"]).await?;
     let printed = String::from_utf8_lossy(&found.stdout).into_owned();
     ensure!(found.status.success() && printed.contains(&FILES.to_string()), "{found:?}");
+    let log = ax::client(base, &["log", "script"]).await?;
+    ensure!(String::from_utf8_lossy(&log.stdout).contains("first"), "{log:?}");
     Ok(())
 }
 
