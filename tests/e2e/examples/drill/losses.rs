@@ -10,7 +10,7 @@ use ax_changes::{
     ChangeLog as _,
     kafka::{KafkaConfig, KafkaLog},
 };
-use ax_e2e::{Api, GitRepo, ax, cluster::QUERY_NODES};
+use ax_e2e::{Api, GitRepo, ax, cluster::Shape};
 use ax_harness::{eventually, get};
 use ax_model::ShardId;
 use std::{
@@ -92,6 +92,7 @@ pub async fn run(minutes: f64) -> anyhow::Result<()> {
     let phase = Duration::from_secs_f64(minutes * 60.0 / LOSSES.len() as f64);
     let cluster = Cluster::from_environment()?;
     let front = Api::new(format!("http://127.0.0.1:{}", cluster.port("haproxy").await?))?;
+    let front = front.with_token(cluster.command(&["token"]).await?.trim())?;
     eprintln!("the drill takes {minutes} minutes, or a little longer; look on at {}", front.base());
     let (seen, pushed) = (Arc::new(Seen::default()), Arc::new(AtomicU64::new(0)));
     let stop = Arc::new(AtomicBool::new(false));
@@ -351,7 +352,7 @@ async fn mended(cluster: &Cluster, seen: &Seen, pushed: &AtomicU64) -> anyhow::R
         Ok(())
     })
     .await?;
-    for name in QUERY_NODES {
+    for name in Shape::Production.query_nodes() {
         let url = format!("http://127.0.0.1:{}/readyz", cluster.port(name).await?);
         eventually(MENDED_WITHIN, "the node is ready", async || {
             let (status, said) = get(&url).await?;

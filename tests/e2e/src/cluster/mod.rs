@@ -3,6 +3,9 @@
 mod broker;
 mod config;
 mod consistency;
+mod shape;
+
+pub use shape::{ADMIN_TOKEN, QUERY_NODES, ROLES, Shape};
 
 use crate::{
     Api, ax,
@@ -25,13 +28,6 @@ use std::{
 };
 use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 
-/// The names of the `ax` processes, in start order.
-pub const ROLES: [&str; 6] =
-    ["coordinator", "indexer-1", "indexer-2", "ingest", "query-1", "query-2"];
-
-/// The query nodes.
-pub const QUERY_NODES: [&str; 2] = ["query-1", "query-2"];
-
 const GENERATION: Generation = Generation(1);
 const BUCKET: &str = "automatosx";
 
@@ -47,6 +43,8 @@ static CLUSTER_SLOTS: LazyLock<Semaphore> = LazyLock::new(|| {
 /// How a cluster is set up.
 #[derive(Debug, Clone)]
 pub struct Settings {
+    /// The processes to start.
+    pub shape: Shape,
     /// The number of shards.
     pub shards: u32,
     /// The lease duration, after which a dead member is detected. The default is long enough for a
@@ -65,6 +63,11 @@ pub struct Settings {
 }
 
 impl Settings {
+    /// Gives the cluster the shape of production.
+    pub fn like_production(self) -> Self {
+        Self { shape: Shape::Production, ..self }
+    }
+
     /// For a test that waits for leases to expire. Its assertions must also hold if a slow process loses its lease.
     pub fn with_short_leases() -> Self {
         Self { lease_ttl: Duration::from_secs(2), ..Self::default() }
@@ -76,6 +79,7 @@ impl Default for Settings {
         let (lease_ttl, keep) = (Duration::from_secs(10), Duration::from_secs(3600));
         let (cut_off, variables) = ("indexer-1", Vec::new());
         Self {
+            shape: Shape::Minimal,
             shards: 4,
             lease_ttl,
             keep,
@@ -87,7 +91,7 @@ impl Default for Settings {
     }
 }
 
-/// A running cluster: etcd, Kafka, S3, one process for each of [`ROLES`], and HAProxy in front of the
+/// A running cluster: etcd, Kafka, S3, the processes of its [`Shape`], and HAProxy in front of the
 /// query nodes. Dropping it kills everything; logs and data stay until the next run of the same name.
 pub struct Cluster {
     // This field is dropped first, so that no role logs errors about stopped backends.
@@ -126,10 +130,10 @@ impl Cluster {
         let mut cluster =
             Self { nodes, etcd, kafka, topic, s3, etcd_of_one, log, settings, folder, _slot };
         cluster.write_config()?;
-        for name in ROLES {
+        for name in cluster.shape().roles() {
             cluster.start_role(name, ax::binary().await?)?;
         }
-        for name in ROLES {
+        for name in cluster.shape().roles() {
             cluster.ready(name).await?;
         }
         cluster.start_front().await?;
@@ -143,7 +147,8 @@ impl Cluster {
 
     /// Returns a client of one node.
     pub fn api(&self, name: &str) -> anyhow::Result<Api> {
-        Api::new(format!("http://127.0.0.1:{}", self.node(name)?.port))
+        let api = Api::new(format!("http://127.0.0.1:{}", self.node(name)?.port))?;
+        if self.shape() == Shape::Production { api.with_token(ADMIN_TOKEN) } else { Ok(api) }
     }
 
     /// Kills a process with SIGKILL.
@@ -247,6 +252,11 @@ impl Cluster {
         self.folder.join("repos")
     }
 
+    /// The processes that the cluster started with.
+    pub fn shape(&self) -> Shape {
+        self.settings.shape
+    }
+
     /// Number of shards.
     pub fn shards(&self) -> u32 {
         self.settings.shards
@@ -333,6 +343,9 @@ impl Cluster {
             let urls = ingests.map(|(_, node)| format!("http://127.0.0.1:{}", node.port));
             spec = spec.env("AX_QUERY__HISTORY_URLS", Vec::from_iter(urls).join(","));
         }
+        for (variable, value) in self.shape().variables(name) {
+            spec = spec.env(variable, value);
+        }
         for (variable, value) in &self.settings.variables {
             spec = spec.env(*variable, value);
         }
@@ -347,7 +360,7 @@ impl Cluster {
     async fn start_front(&mut self) -> anyhow::Result<()> {
         let port = free_port()?;
         let mut servers = Vec::new();
-        for name in QUERY_NODES {
+        for name in self.shape().query_nodes() {
             servers.push((name, self.node(name)?.port));
         }
         let process = haproxy::start(Care::Eager, port, &servers, &self.folder).await?;

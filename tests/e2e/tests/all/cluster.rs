@@ -1,13 +1,11 @@
 //! Kills each process in turn with SIGKILL, during pushes and queries. Query nodes use mutual TLS.
-//! Afterwards, git, the change stream, the segments and both query nodes must agree (I1, I2), every
+//! Afterwards, git, the change stream, the segments and all query nodes must agree (I1, I2), every
 //! manifest chain must be valid (I3, I4), and no query may have failed or been incomplete (I8).
+//! History must be available during each outage.
 
 use crate::support::{CONSISTENT_WITHIN, Drill, Rehearsal};
 use anyhow::ensure;
-use ax_e2e::{
-    churn::Churn,
-    cluster::{QUERY_NODES, Settings},
-};
+use ax_e2e::{churn::Churn, cluster::Settings};
 use ax_harness::{Authority, Identity, eventually};
 use std::time::{Duration, Instant};
 
@@ -21,7 +19,7 @@ const KILLS: [(&str, bool); 9] = [
     ("coordinator", true),
     ("query-1", true),
     ("query-2", true),
-    ("ingest", false),
+    ("ingest", true),
     ("etcd", false),
     ("kafka", false),
     ("s3", false),
@@ -36,7 +34,8 @@ async fn killing_any_process_loses_no_data_and_fails_no_query() {
     let keep = Duration::from_secs(30);
     let settings =
         Settings { keep, variables, has_own_broker: true, ..Settings::with_short_leases() };
-    let mut rehearsal = Rehearsal::start("cluster", settings).await.unwrap();
+    let mut rehearsal = Rehearsal::start("cluster", settings.like_production()).await.unwrap();
+    rehearsal.wait_for_standby().await;
     let mut drills = Vec::new();
     for (name, is_replaced) in KILLS {
         drills.push(kill_one(&mut rehearsal, name, is_replaced).await.unwrap());
@@ -69,6 +68,7 @@ async fn kill_one(
     rehearsal.probe.answers_more(10).await?; // some commits are on their way
     let killed_at = Instant::now();
     rehearsal.cluster.kill9(name)?;
+    rehearsal.check_history().await?;
     let marker = rehearsal.push_marker().await?;
     if !is_replaced {
         rehearsal.probe.answers_more(20).await?; // a moment without it
@@ -100,7 +100,8 @@ async fn without_coordination_and_stream(rehearsal: &mut Rehearsal) -> anyhow::R
     let marker = rehearsal.push_marker().await?;
     rehearsal.probe.answers_more(100).await?; // longer than the leases
     rehearsal.probe.check()?;
-    for name in QUERY_NODES {
+    rehearsal.check_history().await?;
+    for name in rehearsal.cluster.shape().query_nodes() {
         let api = rehearsal.cluster.api(name)?;
         let status = api.status().await?;
         ensure!(status["node"]["ready"] == true, "{name}: {status}");
@@ -141,7 +142,7 @@ async fn wait_for_sees_an_own_push_across_a_failover(
         Ok(version)
     })
     .await?;
-    for name in QUERY_NODES {
+    for name in rehearsal.cluster.shape().query_nodes() {
         let api = rehearsal.cluster.api(name)?;
         let options = [("wait_for", token.as_str()), ("timeout", "120s"), ("all", "true")];
         let answer = api.search(&marker.query, &options).await?;

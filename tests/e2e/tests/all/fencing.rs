@@ -16,7 +16,8 @@ const NOTICED_WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_owner_that_wakes_up_late_is_fenced() {
-    let mut rehearsal = Rehearsal::start("fencing", Settings::with_short_leases()).await.unwrap();
+    let mut rehearsal =
+        Rehearsal::start("fencing", Settings::with_short_leases().like_production()).await.unwrap();
     wakes_up_uninformed(&mut rehearsal).await.unwrap();
     wakes_up(&mut rehearsal).await.unwrap();
     a_query_node_that_stands_still_is_passed_by(&mut rehearsal).await.unwrap();

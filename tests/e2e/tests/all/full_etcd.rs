@@ -19,7 +19,7 @@ async fn full_etcd_stops_neither_searches_nor_indexing_and_status_shows_the_reme
     // A full etcd grants no new lease, so a process that lost its lease under load could not rejoin.
     let lease_ttl = Duration::from_secs(10);
     let settings = Settings { etcd_quota: 16 << 20, lease_ttl, ..Settings::default() };
-    let mut cluster = Cluster::start("full-etcd", settings).await.unwrap();
+    let mut cluster = Cluster::start("full-etcd", settings.like_production()).await.unwrap();
     let front = cluster.front().unwrap();
     let repo = GitRepo::init(cluster.repos().join("one"), "one").await.unwrap();
     push(&repo, "first.txt").await.unwrap();

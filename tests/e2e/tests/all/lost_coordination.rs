@@ -3,12 +3,7 @@
 //! even if a repository is registered again meanwhile (I1, I8).
 
 use anyhow::{Context as _, ensure};
-use ax_e2e::{
-    Api, Cluster, GitRepo,
-    cluster::{QUERY_NODES, Settings},
-    probe::Probe,
-    standalone::Standalone,
-};
+use ax_e2e::{Api, Cluster, GitRepo, cluster::Settings, probe::Probe, standalone::Standalone};
 use ax_harness::eventually;
 use std::{fs, time::Duration};
 
@@ -20,14 +15,16 @@ const IMPORTING: &[&str] = &["AX-R011"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_emptied_etcd_is_filled_again() {
-    let mut cluster = Cluster::start("lost_coordination", Settings::default()).await.unwrap();
+    let mut cluster =
+        Cluster::start("lost_coordination", Settings::default().like_production()).await.unwrap();
     let (front, folder) = (cluster.front().unwrap(), cluster.repos());
+    let nodes = cluster.shape().query_nodes();
     let repo = filled(&folder, "steady").await.unwrap();
     let idle = filled(&folder, "idle").await.unwrap();
     for repo in [&repo, &idle] {
         register(&front, repo).await.unwrap();
     }
-    for node in QUERY_NODES {
+    for node in &nodes {
         cluster.api(node).unwrap().wait_for_count("number", 2 * FILES, WITHIN).await.unwrap();
     }
     done(&front, &["idle", "steady"]).await.unwrap();
@@ -36,7 +33,7 @@ async fn an_emptied_etcd_is_filled_again() {
     gone.commit("last").await.unwrap();
     register(&front, &gone).await.unwrap();
     done(&front, &["gone"]).await.unwrap();
-    for node in QUERY_NODES {
+    for node in &nodes {
         cluster.api(node).unwrap().wait_for_count("last seen", 1, WITHIN).await.unwrap();
     }
     let last_seen = gone.documents().await.unwrap();
@@ -70,7 +67,7 @@ async fn an_emptied_etcd_is_filled_again() {
     let mut wanted = repo.documents().await.unwrap();
     wanted.files.extend(idle.documents().await.unwrap().files);
     wanted.files.extend(last_seen.files);
-    cluster.wait_until_consistent(&wanted, &QUERY_NODES, WITHIN).await.unwrap();
+    cluster.wait_until_consistent(&wanted, &nodes, WITHIN).await.unwrap();
     probe.check().unwrap();
     assert_eq!(cluster.logged(" ERROR ").unwrap(), Vec::<String>::new());
 }

@@ -3,11 +3,7 @@
 //! automatically.
 
 use ax_changes::ChangeLog as _;
-use ax_e2e::{
-    Cluster, GitRepo,
-    cluster::{QUERY_NODES, Settings},
-    fold,
-};
+use ax_e2e::{Cluster, GitRepo, cluster::Settings, fold};
 use ax_harness::eventually;
 use ax_model::ShardId;
 use std::time::Duration;
@@ -25,8 +21,8 @@ async fn records_that_kafka_lost_are_emitted_and_indexed_again() {
         has_own_broker: true,
         ..Settings::default()
     };
-    let mut cluster = Cluster::start("lost-end", settings).await.unwrap();
-    let front = cluster.front().unwrap();
+    let mut cluster = Cluster::start("lost-end", settings.like_production()).await.unwrap();
+    let (front, nodes) = (cluster.front().unwrap(), cluster.shape().query_nodes());
     let repo = GitRepo::init(cluster.repos().join("steady"), "steady").await.unwrap();
     for n in 0..FILES {
         repo.write(&format!("src/file{n}.txt"), format!("number {n}\n")).unwrap();
@@ -40,7 +36,7 @@ async fn records_that_kafka_lost_are_emitted_and_indexed_again() {
     }
     let mut wanted = repo.documents().await.unwrap();
     wanted.merge(leaving.documents().await.unwrap()).unwrap();
-    cluster.wait_until_consistent(&wanted, &QUERY_NODES, WITHIN).await.unwrap();
+    cluster.wait_until_consistent(&wanted, &nodes, WITHIN).await.unwrap();
     let ends = ends(&cluster).await.unwrap();
 
     // The lost records cover changed, added and deleted files, a repository's removal, and many
@@ -54,12 +50,12 @@ async fn records_that_kafka_lost_are_emitted_and_indexed_again() {
     front.remove(leaving.name()).await.unwrap();
     for n in 0..PUSHES {
         let wanted = repo.documents().await.unwrap();
-        cluster.wait_until_consistent(&wanted, &QUERY_NODES, WITHIN).await.unwrap();
+        cluster.wait_until_consistent(&wanted, &nodes, WITHIN).await.unwrap();
         repo.write("count.txt", format!("{n}\n")).unwrap();
         repo.commit("one more").await.unwrap();
     }
     let wanted = repo.documents().await.unwrap();
-    cluster.wait_until_consistent(&wanted, &QUERY_NODES, WITHIN).await.unwrap();
+    cluster.wait_until_consistent(&wanted, &nodes, WITHIN).await.unwrap();
 
     cluster.lose_end_of_stream(&ends).await.unwrap();
     wanted.expect("by the API", &front.documents_without_stream().await.unwrap()).unwrap();
@@ -68,7 +64,7 @@ async fn records_that_kafka_lost_are_emitted_and_indexed_again() {
     }
     repo.commit("the stream grows beyond what it was").await.unwrap();
     let wanted = repo.documents().await.unwrap();
-    cluster.wait_until_consistent(&wanted, &QUERY_NODES, WITHIN).await.unwrap();
+    cluster.wait_until_consistent(&wanted, &nodes, WITHIN).await.unwrap();
     eventually(WITHIN, "the stream holds everything again", async || {
         wanted.expect("by the stream", &fold::stream(cluster.log().await?).await?)
     })

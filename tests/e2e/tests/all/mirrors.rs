@@ -8,20 +8,13 @@ use std::{fs, time::Duration};
 
 const WITHIN: Duration = Duration::from_secs(180);
 const INGESTS: [&str; 2] = ["ingest", "ingest-2"];
-const TOKEN: &str = "the-admin-token-of-the-mirrors-test";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_current_mirrors_answer_through_crashes_and_a_force_push() {
-    let variables = vec![
-        ("AX_CLUSTER__ADMIN_TOKEN", TOKEN.to_owned()),
-        ("AX_INGEST__POLL_REMOTE_SECONDS", "1".to_owned()),
-    ];
+    let variables = vec![("AX_INGEST__POLL_REMOTE_SECONDS", "1".to_owned())];
     let settings = Settings { variables, shards: 1, ..Settings::default() };
-    let mut cluster = Cluster::start("mirrors", settings).await.unwrap();
-    for name in ["ingest-2", "query-1"] {
-        cluster.start_anew(name, ax::binary().await.unwrap()).await.unwrap();
-    }
-    let api = &cluster.api("query-1").unwrap().with_token(TOKEN).unwrap();
+    let mut cluster = Cluster::start("mirrors", settings.like_production()).await.unwrap();
+    let api = &cluster.api("query-1").unwrap();
     let repo = GitRepo::init(cluster.repos().join("repo"), "repo").await.unwrap();
     let (first, dropped) = (commit(&repo, "first").await, commit(&repo, "mistake").await);
     for name in ["kept", "removed"] {

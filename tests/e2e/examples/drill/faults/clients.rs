@@ -84,3 +84,15 @@ pub async fn check_settled(run: &Run, pushed: &Files) -> Result<()> {
     }
     Ok(())
 }
+
+/// Fails unless the log of each repository starts with its newest commit, on every query node.
+pub async fn check_history(run: &Run, heads: &[(&str, String)]) -> Result<()> {
+    for node in run.testbed.query_nodes() {
+        for (repo, head) in heads {
+            let log = node.api.get_ok("/api/v1/commits", &[("repo", repo), ("limit", "1")]).await?;
+            let name = node.name;
+            check!(log["commits"][0]["id"] == *head, I14, "{name} lacks {head} of {repo}: {log}");
+        }
+    }
+    Ok(())
+}

@@ -100,10 +100,12 @@ impl Run {
     /// Waits until the cluster is healthy and matches git, and returns the time that this took.
     async fn settle(&self, pusher: &Pusher<'_>) -> anyhow::Result<Duration> {
         let (began, pushed) = (Instant::now(), pusher.files().await?);
+        let heads = pusher.heads().await?;
         let mut pace = every(Duration::from_millis(250));
         eventually(SETTLED_WITHIN, "the cluster settles", async || {
             pace.tick().await;
-            clients::check_settled(self, &pushed).await
+            clients::check_settled(self, &pushed).await?;
+            clients::check_history(self, &heads).await
         })
         .await?;
         let took = began.elapsed();

@@ -102,7 +102,8 @@ impl Fault {
                     self.service != Service::Peers
                 }
                 Class::LostReply => is("ingest") || is("indexer"),
-                Class::LostDisk | Class::FullDisk => is("query") || is("indexer"),
+                Class::LostDisk => !is("coordinator"),
+                Class::FullDisk => is("query") || is("indexer"),
                 Class::DamagedCache => is("query"),
                 _ => true,
             }

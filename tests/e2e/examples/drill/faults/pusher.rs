@@ -29,12 +29,10 @@ impl<'a> Pusher<'a> {
         }
         let mut pusher = Self { run, repos, random: StdRng::seed_from_u64(seed), num_pushes: 0 };
         pusher.begin_round().await?;
-        for repo in &pusher.repos {
-            run.testbed
-                .node("query-1")?
-                .api
-                .register(&repo.path().to_string_lossy(), repo.name())
-                .await?;
+        // A URL makes ingest keep mirrors. One repository is local, and so is polled faster.
+        for (repo, scheme) in pusher.repos.iter().zip(["", "file://", "file://"]) {
+            let source = format!("{scheme}{}", repo.path().display());
+            run.testbed.node("query-1")?.api.register(&source, repo.name()).await?;
         }
         Ok(pusher)
     }
@@ -68,6 +66,15 @@ impl<'a> Pusher<'a> {
             }
         }
         Ok(files)
+    }
+
+    /// Returns the name and the newest commit of each repository.
+    pub async fn heads(&self) -> Result<Vec<(&str, String)>> {
+        let mut heads = Vec::new();
+        for repo in &self.repos {
+            heads.push((repo.name(), repo.git(&["rev-parse", "HEAD"]).await?.trim().to_owned()));
+        }
+        Ok(heads)
     }
 
     /// One of its files is written only once, so that no later push can hide its loss.

@@ -7,7 +7,10 @@ use super::{
 };
 use anyhow::{Context as _, bail};
 use ax_changes::kafka::{KafkaConfig, KafkaLog};
-use ax_e2e::{Api, ax};
+use ax_e2e::{
+    Api, ax,
+    cluster::{ADMIN_TOKEN, Shape},
+};
 use ax_harness::{AnswerProxy, Etcd, Kafka, Process, Proxy, S3, Spec};
 use std::{
     collections::BTreeMap,
@@ -69,13 +72,18 @@ impl Testbed {
         network::route_own(Service::Kafka, kafka.bootstrap()).await?;
         let stream = KafkaLog::connect(KafkaConfig::new(kafka.bootstrap(), TOPIC, SHARDS)).await?;
         fs::create_dir_all(folder.join("logs"))?;
-        fs::write(folder.join("ax.toml"), config(&s3))?;
+        let mut links = Vec::new();
+        for (number, name) in (1..).zip(NODES) {
+            links.push((name, Link::create(name, number).await?));
+        }
+        let ingests = links.iter().filter(|(name, _)| name.starts_with("ingest"));
+        let history_urls = ingests.map(|(_, link)| format!("http://{}:{HTTP_PORT}", link.address));
+        fs::write(folder.join("ax.toml"), config(&s3, &Vec::from_iter(history_urls)))?;
         let servers = [etcd.endpoint(), kafka.bootstrap(), s3.endpoint()];
         let servers = servers.map(|url| url.trim_start_matches("http://"));
         let mut nodes = Vec::new();
-        for (number, name) in (1..).zip(NODES) {
-            nodes
-                .push(Node::start(name, Link::create(name, number).await?, servers, folder).await?);
+        for (name, link) in links {
+            nodes.push(Node::start(name, link, servers, folder).await?);
         }
         for Node { api, process, .. } in &mut nodes {
             process
@@ -130,7 +138,7 @@ impl Node {
         fs::create_dir_all(&disk)?;
         output("mount", &["-t", "tmpfs", "-o", DISK_SIZE, name, &disk.to_string_lossy()]).await?;
         let (role, address) = (name.split('-').next().unwrap_or(name), &link.address);
-        let spec = Spec::new(name, "nsenter")
+        let mut spec = Spec::new(name, "nsenter")
             .arg(format!("--net=/run/netns/{name}"))
             .arg(ax::binary().await?)
             .args([role, "--config"])
@@ -140,7 +148,10 @@ impl Node {
             .env(format!("AX_{}__LISTEN", role.to_uppercase()), format!("{address}:{HTTP_PORT}"))
             .env("AX_QUERY__GRPC_LISTEN", format!("{address}:{}", Service::Peers as u16))
             .log(folder.join(format!("logs/{name}.log")));
-        let api = Api::new(format!("http://{address}:{HTTP_PORT}"))?;
+        for (variable, value) in Shape::Production.variables(name) {
+            spec = spec.env(variable, value);
+        }
+        let api = Api::new(format!("http://{address}:{HTTP_PORT}"))?.with_token(ADMIN_TOKEN)?;
         let (process, link, replies) = (Process::spawn(spec)?.into(), link.into(), replies.into());
         Ok(Self { name, api, process, link, proxies, replies, disk })
     }
@@ -148,15 +159,15 @@ impl Node {
 
 /// Uses short leases and frequent garbage collection, so that both act during faults of a few
 /// seconds.
-fn config(s3: &S3) -> String {
+fn config(s3: &S3, history_urls: &[String]) -> String {
     format!(
         r#"
 cluster = {{ shards = {SHARDS}, lease_ttl_ms = 2000 }}
 changes = {{ backend = "kafka", bootstrap = "{}", topic = "{TOPIC}" }}
 coordination = {{ backend = "etcd", endpoints = ["http://{}"] }}
 coordinator = {{ collect_seconds = 5 }}
-ingest = {{ spread = {SHARDS}, poll_local_ms = 100 }}
-query = {{ drain_ms = 300, poll_ms = 1000 }}
+ingest = {{ spread = {SHARDS}, poll_local_ms = 100, poll_remote_seconds = 1 }}
+query = {{ drain_ms = 300, poll_ms = 1000, history_urls = {history_urls:?} }}
 telemetry = {{ log_format = "text", log_filter = "info,ax_query_node::root=warn" }}
 
 [store]

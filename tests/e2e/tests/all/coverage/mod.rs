@@ -33,6 +33,17 @@ async fn every_read_is_right_or_reports_a_gap_under_every_condition() {
     assert!(table.failures.is_empty(), "{}", table.failures.join("\n"));
 }
 
+/// Returns the paths of the API operations that read code, and the names of the MCP tools.
+pub async fn read_routes(api: &ax_e2e::Api) -> BTreeSet<String> {
+    let operations = reader::operations(api).await;
+    let route = |(request, _): &(Request, &str)| match request {
+        Request::Api(id, _) => Some(operations[*id].0.clone()),
+        Request::Tool(name, _) => Some((*name).to_owned()),
+        Request::Page(_) => None,
+    };
+    ROWS.iter().filter_map(route).collect()
+}
+
 async fn check_that_every_operation_has_a_row(reader: &Reader) {
     let tools = reader.mcp("tools/list", json!({})).await;
     let tools =

@@ -29,16 +29,7 @@ pub struct Reader {
 
 impl Reader {
     pub async fn new(api: Api, model: Model) -> Self {
-        let (description, mut operations) =
-            (api.get_ok("/api/v1/openapi.json", &[]).await.unwrap(), BTreeMap::new());
-        for (path, methods) in description["paths"].as_object().unwrap() {
-            for operation in methods.as_object().unwrap().values() {
-                operations.insert(
-                    operation["operationId"].as_str().unwrap().to_owned(),
-                    (path.clone(), operation.clone()),
-                );
-            }
-        }
+        let operations = operations(&api).await;
         Self { api, model, operations, timeout: None }
     }
 
@@ -95,6 +86,21 @@ impl Reader {
         let timeout = timeout.map(|time| format!("&timeout={time}")).unwrap_or_default();
         send(self.api.request(Method::GET, &format!("{path}?{input}{timeout}"))).await
     }
+}
+
+/// Returns the path and the description of each operation, by its ID.
+pub async fn operations(api: &Api) -> BTreeMap<String, (String, Value)> {
+    let (description, mut operations) =
+        (api.get_ok("/api/v1/openapi.json", &[]).await.unwrap(), BTreeMap::new());
+    for (path, methods) in description["paths"].as_object().unwrap() {
+        for operation in methods.as_object().unwrap().values() {
+            operations.insert(
+                operation["operationId"].as_str().unwrap().to_owned(),
+                (path.clone(), operation.clone()),
+            );
+        }
+    }
+    operations
 }
 
 /// Returns whether the request succeeded, and the body followed by the name of a download.

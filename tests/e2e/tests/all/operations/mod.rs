@@ -14,7 +14,7 @@ use std::io::Write as _;
 async fn try_ax(api: &Api, command: &str) -> (i32, String) {
     let words: Vec<_> = command.split(' ').collect();
     let run = async || {
-        let ran = ax_e2e::ax::client(api.base(), &words).await?;
+        let ran = api.command(&words).await?;
         // On a busy machine the coordinator may have lost its lease for a moment. Then no job is written.
         anyhow::ensure!(
             !String::from_utf8_lossy(&ran.stderr).contains("no coordinator is running")

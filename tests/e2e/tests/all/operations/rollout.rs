@@ -10,13 +10,14 @@ use super::{
 };
 use crate::support::{EVERGREEN, Rehearsal};
 use ax_cluster::{Assignment, Cluster, Published};
-use ax_e2e::cluster::Settings;
+use ax_e2e::cluster::{Settings, Shape};
 use nix::sys::signal::Signal;
 use std::{
     path::{Path, PathBuf},
     time::{Duration, Instant},
 };
 
+/// The processes of the minimal shape, and a second coordinator.
 const ORDER: [&str; 7] =
     ["query-1", "query-2", "indexer-1", "indexer-2", "ingest", "coordinator", "coordinator-2"];
 
@@ -33,7 +34,8 @@ struct Rollout {
 async fn no_query_fails_while_every_role_is_replaced() {
     let (rolls, rate) = (number_from_env("AX_ROLLS", 1), number_from_env("AX_RATE", 10));
     let this = ax_e2e::ax::binary().await.unwrap();
-    let mut rollout = Rollout::start("rollout", this).await;
+    let mut rollout = Rollout::start("rollout", Shape::Production, this).await;
+    rollout.rehearsal.wait_for_standby().await;
     let front = &rollout.rehearsal.front.clone();
     let quiet = during(front, rate, async {
         for _ in 0..rolls {
@@ -44,6 +46,7 @@ async fn no_query_fails_while_every_role_is_replaced() {
     let rolling = during(front, rate, async {
         for _ in 0..rolls {
             rollout.replace(&ORDER, this).await;
+            rollout.replace(&["ingest-2", "query-3"], this).await;
         }
     })
     .await;
@@ -56,9 +59,8 @@ async fn no_query_fails_while_every_role_is_replaced() {
         report(format!("{what}: {}", summary(times)));
     }
 
-    refused(front, "drain ingest", "AX-A016").await;
     a_crash_is_no_hand_over(&mut rollout.rehearsal).await;
-    for name in ["query-1", "indexer-2", "coordinator-2"] {
+    for name in ["query-1", "query-3", "indexer-2", "coordinator-2", "ingest-2"] {
         assert!(
             ax(front, &format!("drain {name}")).await.contains("handed over its work and exited")
         );
@@ -74,6 +76,7 @@ async fn no_query_fails_while_every_role_is_replaced() {
                 .success()
         );
     }
+    refused(front, "drain ingest", "AX-A016").await;
     let Rollout { mut rehearsal, .. } = rollout;
     a_node_on_trial_stands_apart(&mut rehearsal, this).await;
     rehearsal.cluster.restart("query-1").await.unwrap();
@@ -88,7 +91,8 @@ async fn no_query_fails_while_every_role_is_replaced() {
 async fn no_query_fails_during_a_downgrade_to_the_previous_release_and_back() {
     let previous = previous_release();
     let this = ax_e2e::ax::binary().await.unwrap();
-    let mut rollout = Rollout::start("mixed-rollout", this).await;
+    // The previous release rejects `cluster.zone`.
+    let mut rollout = Rollout::start("mixed-rollout", Shape::Minimal, this).await;
     let front = &rollout.rehearsal.front.clone();
     let rate = number_from_env("AX_RATE", 10);
     let times = during(front, rate, rollout.back_and_forth(&previous, this)).await;
@@ -124,7 +128,7 @@ async fn a_node_on_trial_stands_apart(rehearsal: &mut Rehearsal, program: &Path)
 }
 
 impl Rollout {
-    async fn start(name: &str, program: &Path) -> Self {
+    async fn start(name: &str, shape: Shape, program: &Path) -> Self {
         let variables = [
             ("AX_QUERY__DRAIN_MS", "1500"),
             ("AX_TELEMETRY__LOG_FILTER", "info,ax_query_node=warn"),
@@ -132,7 +136,7 @@ impl Rollout {
         ];
         let variables = variables.map(|(name, value)| (name, value.to_owned())).to_vec();
         // The lease is long enough to distinguish a handover from an expiry.
-        let settings = Settings { variables, ..Settings::default() };
+        let settings = Settings { shape, variables, ..Settings::default() };
         let mut rehearsal = Rehearsal::start(name, settings).await.unwrap();
         rehearsal.cluster.start_anew("coordinator-2", program).await.unwrap();
         let records = rehearsal.cluster.records().await.unwrap();
@@ -162,6 +166,9 @@ impl Rollout {
     async fn replace(&mut self, names: &[&'static str], program: &Path) {
         for name in names {
             tokio::time::timeout(WITHIN, self.end(name)).await.expect(name);
+            if self.rehearsal.cluster.shape() == Shape::Production {
+                self.rehearsal.check_history().await.unwrap();
+            }
             self.rehearsal.cluster.start_anew(name, program).await.unwrap();
             let marker = self.rehearsal.push_marker().await.unwrap();
             marker.wait(&self.rehearsal.front, WITHIN).await.unwrap();

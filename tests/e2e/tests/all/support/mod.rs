@@ -5,7 +5,7 @@ use anyhow::{Context as _, ensure};
 use ax_e2e::{
     Api, Cluster, Documents, GitRepo,
     churn::{self, Churn},
-    cluster::{QUERY_NODES, Settings},
+    cluster::{Settings, Shape},
     probe::Probe,
 };
 use std::{io::Write as _, time::Duration};
@@ -64,13 +64,18 @@ impl Rehearsal {
         markers.write("README", "pushes that are waited for\n")?;
         markers.commit("first").await?;
         let moving = vec![repo("alpha").await?, repo("beta").await?, repo("gamma").await?];
-        for repo in moving.iter().chain([&steady, &markers]) {
+        // A URL makes ingest keep mirrors. The other repositories are local, and so polled faster.
+        let scheme = if cluster.shape() == Shape::Production { "file://" } else { "" };
+        front.register(&format!("{scheme}{}", steady.path().display()), steady.name()).await?;
+        for repo in moving.iter().chain([&markers]) {
             let source = repo.path().to_str().context("a test's folder has a plain name")?;
             front.register(source, repo.name()).await?;
         }
         let state = Some(churn::State::new(moving, 20).await?);
         let wanted = documents([&steady, &markers], state.as_ref()).await?;
-        cluster.wait_until_consistent(&wanted, &QUERY_NODES, CONSISTENT_WITHIN).await?;
+        cluster
+            .wait_until_consistent(&wanted, &cluster.shape().query_nodes(), CONSISTENT_WITHIN)
+            .await?;
         let probe = Probe::start(&front, EVERGREEN, EVERGREEN_FILES);
         Ok(Self { probe, front, cluster, state, steady, markers, num_markers: 0 })
     }
@@ -118,8 +123,25 @@ impl Rehearsal {
     /// Waits until the cluster is idle and matches git.
     pub async fn wait_until_consistent(&self) -> anyhow::Result<()> {
         self.cluster
-            .wait_until_consistent(&self.wanted().await?, &QUERY_NODES, CONSISTENT_WITHIN)
+            .wait_until_consistent(
+                &self.wanted().await?,
+                &self.cluster.shape().query_nodes(),
+                CONSISTENT_WITHIN,
+            )
             .await
+    }
+
+    /// Waits until the static repository has its standby mirror.
+    pub async fn wait_for_standby(&self) {
+        crate::mirrors::wait_for_standbys(&self.cluster, 1).await;
+    }
+
+    /// Requests a blame of the static repository once, without retries.
+    pub async fn check_history(&self) -> anyhow::Result<()> {
+        let file = [("repo", "steady"), ("path", "src/file0.txt")];
+        let blame = self.front.get_ok("/api/v1/blame", &file).await?;
+        ensure!(blame["ranges"][0]["commit"]["subject"] == "all there is", "{blame}");
+        Ok(())
     }
 
     /// Checks that no process panicked or logged an error, because the injected failures are
