@@ -8,7 +8,7 @@ use ax_api::{
     rewrite::{RepositoryPatch, RewriteBody},
 };
 use ax_model::{Code, CodedError};
-use ax_proto::search::{FileMatch, SearchOptions, SearchRequest};
+use ax_proto::search::{FileMatch, SearchOptions, SearchRequest, SearchResponse};
 use ax_query::{Atom, Expr, Field, Matcher, Mode, Pattern, Query, Select, Sort};
 use ax_revisions::RepoHistory;
 use ax_search::{
@@ -25,6 +25,9 @@ use std::{
 };
 
 const MAX_FILES: usize = 5_000;
+/// How long to wait for a push to be indexed, and how often to check.
+const MAX_PUSH_WAIT: Duration = Duration::from_secs(15);
+const PUSH_POLL: Duration = Duration::from_millis(200);
 const NARROW: &str = "select fewer files with a filter, such as repo:NAME or -file:PATH";
 
 /// The parameters of a rewrite.
@@ -105,14 +108,9 @@ async fn all_files(
     let limit = root.limits().max_limit.min(root.limits().cap(MAX_FILES) as u32);
     let options =
         Some(SearchOptions { limit, timeout_ms: time.as_millis() as u32, ..Default::default() });
-    let found = Searcher::new(root)
-        .search(SearchRequest { query: query.to_string(), options, ..Default::default() })
-        .await;
-    let found = found.map_err(|fault| CodedError { span: None, ..fault })?;
+    let request = SearchRequest { query: query.to_string(), options, ..Default::default() };
+    let found = search_between_pushes(root, query, request, time).await?;
     let summary = found.summary.unwrap_or_default();
-    let state = IndexState::new(root);
-    state.record_stale(|name| query.expr.may_match_repository(name));
-    require_complete(root, state.about_pushes(query, &summary.version).map(|notice| notice.text))?;
     if summary.more {
         return Err(refused(format!("more than {limit} files match"), NARROW));
     }
@@ -125,6 +123,29 @@ async fn all_files(
             .map(|advice| advice.text)
             .collect(),
     ))
+}
+
+/// Repeats the search while a push is only partly indexed. That is normal for a moment after every
+/// push, and lasts a few seconds if an indexer has crashed.
+async fn search_between_pushes(
+    root: &Root,
+    query: &Query,
+    request: SearchRequest,
+    time: Duration,
+) -> Result<SearchResponse, CodedError> {
+    // The rest of the time is for reading the files.
+    let give_up_at = Instant::now() + MAX_PUSH_WAIT.min(time * 4 / 5);
+    IndexState::new(root).record_stale(|name| query.expr.may_match_repository(name));
+    loop {
+        let found = Searcher::new(root).search(request.clone()).await;
+        let found = found.map_err(|fault| CodedError { span: None, ..fault })?;
+        let version = found.summary.as_ref().map_or("", |summary| &summary.version);
+        let push = IndexState::new(root).about_pushes(query, version).map(|notice| notice.text);
+        if push.is_none() || !root.coverage().complete || Instant::now() >= give_up_at {
+            return require_complete(root, push).map(|()| found);
+        }
+        tokio::time::sleep(PUSH_POLL).await;
+    }
 }
 
 /// Fails if any read had a gap, or if a push is only partly indexed.
