@@ -44,6 +44,7 @@ fn with_earlier_steps(deps: &Deps, shared: &Shared, progress: &Progress) -> Inge
     let mut now = progress.publish();
     let own = shared.progress.borrow().get(&now.name).cloned();
     let before = own.or_else(|| deps.records.shown(&now.name)).unwrap_or_default();
+    retain_history_import(&mut now, &before);
     now.tags = now.tags.or(before.tags);
     if let Some(earlier) = before.emitted {
         let emitted = now.emitted.get_or_insert_default();
@@ -73,6 +74,23 @@ fn with_earlier_steps(deps: &Deps, shared: &Shared, progress: &Progress) -> Inge
     now
 }
 
+/// A new worker has not examined the history index yet, and then treats its first turn as an import.
+/// If the import had already ended, that must not make history searches partial after a handover.
+fn retain_history_import(now: &mut IngestProgress, before: &IngestProgress) {
+    let ended = before.notes.as_ref().and_then(|notes| notes.history.as_ref());
+    let Some(ended) = ended.filter(|history| history.is_complete) else { return };
+    let is_new_import = now.emitted.as_ref().is_some_and(|now| !now.first_import.is_empty());
+    if is_new_import || now.registration_number != before.registration_number {
+        return;
+    }
+    now.notes.get_or_insert_default().history.get_or_insert_with(|| ended.clone());
+    if let Some((emitted, earlier)) = now.emitted.as_mut().zip(before.emitted.as_ref())
+        && !earlier.history.is_empty()
+    {
+        emitted.history.clone_from(&earlier.history);
+    }
+}
+
 fn remember(shared: &Shared, now: IngestProgress) -> Option<IngestProgress> {
     let mut before = None;
     shared.progress.send_modify(|all| before = all.insert(now.name.clone(), now));
@@ -96,4 +114,34 @@ fn is_same(one: &IngestProgress, other: &IngestProgress) -> bool {
     (&one.phase, &one.failure, &one.version) == (&other.phase, &other.failure, &other.version)
         && one.registration_number == other.registration_number
         && (&one.notes, &one.tags) == (&other.notes, &other.tags)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ax_proto::cluster::{EmittedVersions, HistoryProgress, SourceNotes};
+
+    fn report(number: u64, is_complete: Option<bool>, version: &str) -> IngestProgress {
+        let history =
+            is_complete.map(|is_complete| HistoryProgress { is_complete, ..Default::default() });
+        IngestProgress {
+            registration_number: Some(number),
+            notes: Some(SourceNotes { history, ..Default::default() }),
+            emitted: Some(EmittedVersions { history: version.into(), ..Default::default() }),
+            ..Default::default()
+        }
+    }
+
+    #[test]
+    fn finished_history_import_survives_a_handover_but_not_a_new_registration() {
+        let before = report(1, Some(true), "g1.0:5");
+        for (mut now, expected) in [
+            (report(1, None, ""), before.clone()),
+            (report(1, Some(true), "g1.0:9"), before.clone()),
+            (report(2, None, ""), report(2, None, "")),
+        ] {
+            retain_history_import(&mut now, &before);
+            assert_eq!(now, expected);
+        }
+    }
 }
