@@ -37,7 +37,8 @@ impl Problem {
     /// A lasting error such as "not found" is a statement about the content, so it counts as wrong.
     fn from_error(code: &str, message: String) -> Self {
         match Code::parse(code) {
-            Some(code) if !code.is_temporary() && code != Code::Internal => Self::Wrong(message),
+            Some(Code::Internal | Code::RewriteRefused) => Self::Failed(message),
+            Some(code) if !code.is_temporary() => Self::Wrong(message),
             _ => Self::Failed(message),
         }
     }
