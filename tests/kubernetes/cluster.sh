@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the Helm chart on real Kubernetes in both modes, and runs operator tasks under a search load. It needs root,
+# Installs the Helm chart on real Kubernetes in both modes, and runs operator tasks under the load of `ax drill`. It needs root,
 # and takes several minutes. After a failure, it prints the location of the Kubernetes and pod logs.
 #
 #   cluster.sh [standalone|declared|keys|cluster]...      AX_BIN names the `ax` to test
@@ -10,12 +10,14 @@ root=$(cd "$here/../.." && pwd)
 chart=$root/helm/automatosx
 ax_bin=${AX_BIN:-${CARGO_TARGET_DIR:-$root/target}/release/ax}
 if [ -z "${AX_IN_NODE:-}" ]; then
-  "$here/install.sh" chart cluster
+  "$here/install.sh" cluster
   "$servers_dir/install.sh" etcd kafka s3
   nice python3 "$here/images.py" "$tools/images" "$kafka_jars" "$versitygw"
   nice "$root/services/ax/package/image.sh" "$ax_bin" "$tools/images"
   exec "$here/node.sh" "$tools/images" "$0" "$@"
 fi
+
+source "$root/tests/cluster/load.sh"
 
 k() { kubectl -n test "$@"; }
 address() { k get service "$1" -o 'jsonpath={.spec.clusterIP}'; }
@@ -33,19 +35,9 @@ finds() {
   echo "files with $2: ${3:-1}"
 }
 
-# `searching SERVICE COMMAND...` runs a command under a search load, and fails if any request fails.
-searching() {
-  local service=$1 load status=0
-  shift
-  python3 "$here/load.py" "http://$(address "$service")/api/v1/search?q=anchorword&cache=false" 20 900 &
-  load=$!
-  sleep 1
-  "$@" >"$AX_IN_NODE/log/command" 2>&1 || { cat "$AX_IN_NODE/log/command"; status=1; }
-  sleep 2                        # Catch delayed failures.
-  kill "$load"
-  wait "$load" || status=1
-  return $status
-}
+# `searching SERVICE COMMAND...` runs a command during pushes and reads of every kind. It fails if any request fails or
+# is wrong.
+searching() { under_load "http://$(address "$1")" "$repository" "${@:2}"; }
 
 # The previous version of the chart, or the current chart if the git history has none.
 previous_chart() {
@@ -77,21 +69,10 @@ pods() {
 # A git server with a repository, in a volume that this script writes to as well.
 repositories() {
   repository=$AX_IN_NODE/volumes/1/demo
-  git init -q --bare --initial-branch=main "$repository"
-  push anchorword
+  create_repository "$repository"
+  push "$repository" anchorword
   k apply -f "$here/git.yaml" >/dev/null
   k rollout status deployment/git --timeout=60s
-}
-
-push() {
-  local work
-  work=$(mktemp -d)
-  git -c init.defaultBranch=main clone -q "$repository" "$work" 2>/dev/null
-  echo "fn $1() {}" >"$work/$1.rs"
-  git -C "$work" add .
-  git -C "$work" -c user.name=test -c user.email=test@example.org commit -qm "Add $1"
-  git -C "$work" push -q origin HEAD:main
-  rm -rf "$work"
 }
 
 # An upgrade without any values would keep those from before.
@@ -103,7 +84,7 @@ standalone() {
   helm install solo "$(previous_chart)" "${previous[@]}" --namespace test --wait --timeout 3m >/dev/null
   # The Service starts routing shortly after the pod is ready.
   curl -fsS --retry 10 --retry-all-errors "http://$(address solo-automatosx)/" | grep -o '<title>.*</title>'
-  k exec solo-automatosx-0 -- /usr/bin/ax repos add git://git/demo --wait
+  k exec solo-automatosx-0 -- /usr/bin/ax repos add git://git/demo --history all --wait
   finds solo-automatosx anchorword
 
   step 'standalone: upgrade'
@@ -129,7 +110,7 @@ declared() {
   # A connection ignores manually added repositories, so it needs a separate repository.
   local repository=$AX_IN_NODE/volumes/1/listed values=$AX_IN_NODE/declared.json generated key
   git init -q --bare --initial-branch=main "$repository"
-  push listedword
+  push "$repository" listedword
   generated=$("$ax_bin" keys generate ci --scope admin --json)
   key=$(jq -r .key <<<"$generated")
   jq '{keys: .keys, connections: {few: {kind: "list", urls: ["git://git/listed"]}}}' <<<"$generated" >"$values"
@@ -196,7 +177,7 @@ eval "$(grep '^ax() ' "$root/docs/runbooks/README.md")"
 # Query nodes get a setting with which they cannot start.
 break_and_roll_back() {
   helm upgrade automatosx "$chart" --reuse-values --set config.query.ranking_file=/missing &&
-    timeout 120 bash -c 'until kubectl logs automatosx-query-1 2>&1 | grep /missing; do sleep 1; done' &&
+    timeout 120 bash -c 'until kubectl logs automatosx-query-2 2>&1 | grep /missing; do sleep 1; done' &&
     mitigate AxSearchErrors
 }
 
@@ -210,7 +191,15 @@ release() {
   local command=$1 from=$2
   shift 2
   helm "$command" automatosx "$from" --namespace test --values "$from/examples/trial.yaml" --values "$here/values/declared.yaml" \
-    --wait --timeout 5m "$@"
+    --set query.replicas=3 --wait --timeout 5m "$@"
+}
+
+# The API server copies the zone from the node to the pod, and the chart passes it on.
+pods_have_zone() {
+  local workload
+  for workload in statefulset/automatosx-{query,ingest} deployment/automatosx-{indexer,coordinator}; do
+    k exec "$workload" -c ax -- ax config show | grep -x 'zone = "zone-a"' || { echo "$workload has no zone"; return 1; }
+  done
 }
 
 cluster() {
@@ -218,14 +207,14 @@ cluster() {
   step 'cluster: install the previous version, with a declared repository'
   k apply -f "$chart/examples/trial-backends.yaml" >/dev/null
   for server in kafka etcd s3; do k rollout status "statefulset/trial-$server" --timeout=3m; done
-  release install "$(previous_chart)" "${previous[@]}" >/dev/null
+  # The schema of that chart may lack `history`, although its templates pass the setting on.
+  release install "$(previous_chart)" "${previous[@]}" --skip-schema-validation >/dev/null
   finds $service anchorword
 
   step 'cluster: upgrade, with values from before there was signIn'
   searching $service replacing release upgrade "$chart" --set signIn=null
   helm test automatosx --namespace test | grep Phase
-  curl -fsS "http://$(address $service)/log?repo=$(curl -fsS "http://$(address $service)/api/v1/repos" | cut -d '"' -f 6)&path=anchorword.rs" |
-    grep -o 'Add anchorword'    # history comes from ingest
+  pods_have_zone
   step 'cluster: change a setting'
   searching $service replacing release upgrade "$chart" --set config.query.timeout_ms=9000
   ax config show | grep -x 'timeout_ms = 9000'
@@ -233,9 +222,11 @@ cluster() {
   searching $service break_and_roll_back
   step 'cluster: delete the pod of a query node'
   searching $service bash -c "kubectl -n test delete pod $service-query-0 && kubectl -n test rollout status statefulset/$service-query --timeout=3m"
+  step 'cluster: delete the pod of an ingest process'
+  searching $service bash -c "kubectl -n test delete pod $service-ingest-0 && kubectl -n test rollout status statefulset/$service-ingest --timeout=3m"
   step 'cluster: scale out'
   searching $service scale_out
-  push laterword
+  push "$repository" laterword
   finds $service laterword
   step 'cluster: scale in'
   searching $service release upgrade "$chart" --reuse-values --set query.replicas=2,indexer.replicas=1

@@ -62,6 +62,7 @@ for_cluster() {
     has containerd runc || packages+=(containerd runc)
     try packages '30 s' apt_install "${packages[@]}"
   fi
+  has helm || try helm '10 s, without micromamba 3 min' install_helm
   has kube-apiserver && has kubelet && has kubectl && has coredns && return
   has micromamba || die 'Kubernetes comes from conda-forge: install micromamba, or put kube-apiserver, kubelet and the rest on the PATH'
   try kubernetes '20 s' conda kubernetes kubernetes-{server,node,client}=1.34.3 coredns=1.8.4

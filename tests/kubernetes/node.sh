@@ -63,11 +63,12 @@ openssl genrsa -out "$home/pki/sa.key" 2048 2>/dev/null
 openssl rsa -in "$home/pki/sa.key" -pubout -out "$home/pki/sa.pub" 2>/dev/null
 token=$(openssl rand -hex 16)
 echo "$token,admin,admin,system:masters" >"$home/pki/tokens"
+# Kubernetes 1.35 enables PodTopologyLabelsAdmission by default. It copies the zone of the node to its pods.
 start apiserver kube-apiserver --etcd-servers=http://127.0.0.1:2379 --advertise-address=$address \
   --cert-dir="$home/pki" --token-auth-file="$home/pki/tokens" --authorization-mode=Node,RBAC \
   --service-cluster-ip-range=10.96.0.0/16 --service-account-issuer=https://kubernetes.default.svc \
   --service-account-key-file="$home/pki/sa.pub" --service-account-signing-key-file="$home/pki/sa.key" \
-  --kubelet-preferred-address-types=InternalIP
+  --kubelet-preferred-address-types=InternalIP --feature-gates=PodTopologyLabelsAdmission=true
 await test -s "$home/pki/apiserver.crt"
 cat >"$KUBECONFIG" <<YAML
 {apiVersion: v1, kind: Config, current-context: c, contexts: [{name: c, context: {cluster: c, user: u}}],
@@ -119,7 +120,7 @@ resolvConf: ""
 evictionHard: {memory.available: 100Mi}
 YAML
 start kubelet kubelet --config="$home/kubelet.yaml" --kubeconfig="$KUBECONFIG" --root-dir="$home/kubelet" \
-  --hostname-override=node --node-ip=$address
+  --hostname-override=node --node-ip=$address --node-labels=topology.kubernetes.io/zone=zone-a
 cat >"$home/proxy.yaml" <<YAML
 apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration

@@ -1,1 +1,2 @@
-repositories: [{source: "git://git/demo"}]
+repositories: [{source: "git://git/demo", history: all}]
+config: {ingest: {poll_remote_seconds: 2}}
