@@ -7,7 +7,7 @@
 # `skipped:`. The script then reports that check as skipped, and exits with 3 unless another check has failed.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
-all=(repetitions rustdoc fuzz planted install image packages docs guides tutorials terraform chart kubernetes rollout)
+all=(repetitions rustdoc fuzz planted install image packages docs guides tutorials terraform chart kubernetes rollout restarts crashes zones)
 [ $# -gt 0 ] || set -- "${all[@]}"
 
 # The tests expect their own build of ax. SEED selects other cases for the simulation and the property tests.
@@ -21,6 +21,9 @@ check_docs() { make docs && tests/browser/run.sh site "${CARGO_TARGET_DIR:-targe
 check_guides() { tests/plugins/guides.sh "$AX_BIN"; }
 check_terraform() { tests/kubernetes/install.sh chart && tests/terraform/terraform.sh && tests/terraform/etcd.sh; }
 check_chart() { tests/kubernetes/chart.sh; }
+check_restarts() { tests/cluster/failover.sh restarts; }
+check_crashes() { tests/cluster/failover.sh crashes; }
+check_zones() { tests/cluster/failover.sh zones; }
 
 # One bug for each kind of invariant, chosen because most seeds find them. `make planted` runs all.
 check_planted() { make planted BUG='no-boundary resume-at-end token-ignored results-outlive watch-given-up'; }
