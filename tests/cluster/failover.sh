@@ -46,7 +46,7 @@ crash() {
   local name
   for name; do cluster kill "$name" || return; done
   case $1 in
-    etcd | kafka | s3) sleep 8 ;;
+    etcd | kafka | s3) sleep 4 ;; # Responses are partial once an outage has stalled indexing for 30 s.
     *) push_is_found && sleep 5 || return ;;
   esac
   for name; do cluster start "$name" || return; done
