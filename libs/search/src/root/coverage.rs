@@ -108,8 +108,10 @@ impl Root {
     /// look like an empty result.
     pub fn require_available(&self) -> Result<(), CodedError> {
         let code = Code::HistoryUnavailable;
+        let hint =
+            if self.standby().is_some() { "use the primary region" } else { "try again shortly" };
         match self.gaps.lock().iter().find(|gap| gap.code == code.as_str()) {
-            Some(gap) => Err(CodedError::new(code, &gap.reason).hint("try again shortly")),
+            Some(gap) => Err(CodedError::new(code, &gap.reason).hint(hint)),
             None => Ok(()),
         }
     }

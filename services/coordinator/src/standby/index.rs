@@ -79,8 +79,10 @@ impl Copying {
             // This makes the query nodes clean their disks.
             jobs.cluster().put_guarded(order, Expect::Any, jobs.guard.clone()).await?;
         }
-        // A primary without ingest is itself out of date.
-        let as_of_ms = feed.at_ms.min(feed.ingest_seen_at_ms);
+        // A primary without ingest, or with a frozen index, is itself out of date.
+        let frozen = feed.generation.as_ref().filter(|source| source.state() == State::Frozen);
+        let frozen_at_ms = frozen.map_or(i64::MAX, |source| source.restored_as_of_ms);
+        let as_of_ms = feed.at_ms.min(feed.ingest_seen_at_ms).min(frozen_at_ms);
         follower.state.update(|state| state.index_as_of_ms = as_of_ms);
         Ok(())
     }

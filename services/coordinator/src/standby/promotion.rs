@@ -7,7 +7,7 @@
 
 use super::{
     Follower,
-    feed::AT_ONCE,
+    feed::{self, AT_ONCE},
     index::{announce, serve_only},
     refused,
 };
@@ -24,10 +24,13 @@ use ax_model::{Code, CodedError, Offset, ShardId, now_ms};
 use ax_snapshots::Progress;
 use futures::{StreamExt, TryStreamExt, stream};
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
-/// Time limit for the last copy. The primary's store is usually unreachable.
+/// Time limit for each step of the last copy. The primary's store is often unreachable.
 const LAST_COPY_WITHIN: Duration = Duration::from_secs(10);
+/// A primary whose feed is overdue by this long is assumed to be down.
+const FEED_OVERDUE: Duration = Duration::from_secs(5);
+const FEED_POLL: Duration = Duration::from_millis(250);
 
 impl Jobs {
     /// Runs the job. It also succeeds if the cluster has already been promoted.
@@ -48,8 +51,11 @@ impl Jobs {
         let log_id = self.find_empty_stream().await?;
         if state.number < PROMOTING {
             progress.begin("copying the primary's last changes", 0);
+            let is_reachable = follower.wait_for_new_feed().await;
             follower.state.advance(self, PROMOTING, &state.primary).await?;
-            follower.copy_last_changes(self).await;
+            if is_reachable {
+                follower.copy_last_changes(self).await;
+            }
         }
         progress.begin("moving the index to this region's change stream", 0);
         let _copying_has_stopped = follower.copiers.lock().await;
@@ -128,11 +134,29 @@ impl Jobs {
 }
 
 impl Follower {
+    /// Waits for a feed that has every change made so far, unless the primary has stopped writing
+    /// it. Returns false if the primary's store cannot be read.
+    async fn wait_for_new_feed(&self) -> bool {
+        let patience_ms = (self.interval + FEED_OVERDUE).as_millis() as i64;
+        let began_ms = now_ms();
+        loop {
+            let Ok(Ok(Some(feed))) = timeout(LAST_COPY_WITHIN, feed::read(&self.primary)).await
+            else {
+                return false;
+            };
+            if feed.at_ms > began_ms || now_ms() > feed.at_ms + patience_ms {
+                return true;
+            }
+            sleep(FEED_POLL).await;
+        }
+    }
+
     /// Copies what it can. The records come last, so that they know every repository in the index.
     async fn copy_last_changes(&self, jobs: &Jobs) {
         let (records, index) = &mut *self.copiers.lock().await;
-        let copied = async { index.copy(self, jobs).await.and(records.copy(self, jobs).await) };
-        if !matches!(timeout(LAST_COPY_WITHIN, copied).await, Ok(Ok(()))) {
+        let of_index = timeout(LAST_COPY_WITHIN, index.copy(self, jobs)).await;
+        let of_records = timeout(LAST_COPY_WITHIN, records.copy(self, jobs)).await;
+        if !matches!((of_index, of_records), (Ok(Ok(())), Ok(Ok(())))) {
             tracing::info!("cannot copy the primary's last changes; promoting without them");
         }
     }
@@ -143,8 +167,8 @@ fn summary(state: &StandbyState) -> String {
     format!(
         "This cluster is now the primary. It has the previous primary's data as of {since}.\n\
          Ingest is reading every repository again, and searches work in the meantime.\n\
-         Next, stop the previous primary, send users and webhooks here, repeat any later \
-         revocations and purges, and schedule snapshots."
+         Next, stop the previous primary, send users and webhooks here, and schedule snapshots.\n\
+         Repeat any later change, such as a revocation, a purge or a new repository."
     )
 }
 

@@ -94,6 +94,23 @@ async fn standby_follows_is_promoted_and_hands_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn planned_promotion_has_the_last_change() {
+    let folder = tempfile::tempdir().unwrap();
+    let interval = [("AX_STANDBY__INTERVAL_SECONDS", "4")];
+    let [mut primary, standby] = start_regions(folder.path(), &interval).await;
+    import(&mut primary, folder.path(), "shop").await;
+    standby.api().wait_for_count("needle", 1, WITHIN).await.unwrap();
+    ax(primary.api(), "saved add last-change needle", 0).await;
+    ax(standby.api(), "promote", 0).await;
+    let has_change = async || {
+        let listed = String::from_utf8(standby.api().command(&["saved"]).await?.stdout)?;
+        ensure!(listed.contains("last-change"), "{listed}");
+        Ok(())
+    };
+    eventually(WITHIN, "the new primary has the saved search", has_change).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn standby_that_cannot_follow_serves_nothing_and_names_the_cause() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
