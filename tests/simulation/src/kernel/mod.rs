@@ -84,7 +84,7 @@ pub fn stop(thread: ThreadId, until: Duration) {
 }
 
 /// Blocks this thread for `time`, and for as long as its process is stopped then.
-pub fn sleep(time: Duration) {
+pub fn block_for(time: Duration) {
     let Some(me) = CURRENT.get() else { return };
     wait(me, 0, Some(now() + time));
     with(|scheduler| scheduler.stop_with_process(me));

@@ -53,7 +53,7 @@ impl MirrorFault {
 
 /// Delays a fetch, and returns false if its process cannot reach the code host.
 pub fn connect() -> bool {
-    kernel::sleep(random::millis(1..=random::pick(&[50, 50, 1_500])));
+    kernel::block_for(random::millis(1..=random::pick(&[50, 50, 1_500])));
     let thread = std::thread::current();
     let is_reachable = world().machines.iter().any(|machine| {
         thread.name().is_some_and(|id| machine.runs(id))
