@@ -5,6 +5,7 @@ use anyhow::{Context as _, ensure};
 use ax_e2e::{Api, GitRepo, ax, metrics::Page, probe::Probe};
 use ax_harness::{Process, Spec, eventually};
 use std::{
+    collections::BTreeSet,
     fs,
     net::TcpListener,
     path::{Path, PathBuf},
@@ -182,27 +183,34 @@ async fn by_the_client(script: &Script, base: &str, repo: &GitRepo) -> anyhow::R
     Ok(())
 }
 
-/// Each role, the offset of its metrics port, and the metrics that it must export after an import
-/// and a search.
-const METRICS: [(&str, u16, &[&str]); 4] = [
-    ("coordinator", 6, &["ax_coordinator_leading", "ax_coordinator_plan_seconds"]),
+/// Each role, the offsets of its metrics ports, and the metrics that one of its processes must export
+/// after an import and a search.
+const METRICS: [(&str, &[u16], &[&str]); 4] = [
+    ("coordinator", &[6, 17], &["ax_coordinator_leading", "ax_coordinator_plan_seconds"]),
     (
         "indexer",
-        7,
+        &[7, 8],
         &["ax_indexer_errors_total", "ax_indexer_lag_records", "ax_indexer_lag_seconds"],
     ),
-    ("ingest", 13, &["ax_ingest_step_seconds", "ax_ingest_files_total", "ax_ingest_repositories"]),
-    ("query", 9, &["ax_query_http_seconds", "ax_query_commit_to_searchable_seconds"]),
+    (
+        "ingest",
+        &[13, 14],
+        &["ax_ingest_step_seconds", "ax_ingest_files_total", "ax_ingest_repositories"],
+    ),
+    ("query", &QUERY_NODES, &["ax_query_http_seconds", "ax_query_commit_to_searchable_seconds"]),
 ];
 
 async fn metrics_are_as_documented(script: &Script) -> anyhow::Result<()> {
     let page = Page::read()?;
-    for (role, behind, wanted) in METRICS {
-        let api = Api::new(format!("http://127.0.0.1:{}", script.front + BEHIND + behind))?;
+    for (role, ports, wanted) in METRICS {
         eventually(SHOWN_WITHIN, "the role shows its metrics", async || {
-            let (status, shown) = api.get_text("/metrics", &[]).await?;
-            ensure!(status == 200, "{role} answers {status}: {shown}");
-            let names = page.check(role, &shown)?;
+            let mut names = BTreeSet::new();
+            for behind in ports {
+                let api = Api::new(format!("http://127.0.0.1:{}", script.front + BEHIND + behind))?;
+                let (status, shown) = api.get_text("/metrics", &[]).await?;
+                ensure!(status == 200, "{role} answers {status}: {shown}");
+                names.extend(page.check(role, &shown)?);
+            }
             let missing: Vec<_> = wanted.iter().filter(|name| !names.contains(**name)).collect();
             ensure!(missing.is_empty(), "{role} does not show {missing:?}: {names:?}");
             Ok(())
