@@ -66,7 +66,6 @@ impl Cluster {
 mod tests {
     use super::*;
     use ax_proto::access::{ApiKey, Person, Session};
-    use prost::Message as _;
 
     fn resolve<R: Record>(own: &R, primary: &R) -> Option<R> {
         let key = own.key();
