@@ -11,7 +11,11 @@ const MAX_BRACES: usize = 16;
 /// Case-insensitive globs, with the same syntax as in connections: `*` stops at a slash, and `**`
 /// does not.
 #[derive(Debug, Clone)]
-pub struct Globs(GlobSet);
+pub struct Globs {
+    set: GlobSet,
+    /// Every matching name begins with one of these, in lower case.
+    pub(crate) prefixes: Vec<String>,
+}
 
 impl Globs {
     /// Compiles the value of `repositories`. An empty list matches nothing.
@@ -45,12 +49,20 @@ impl Globs {
                 GlobBuilder::new(glob).literal_separator(true).case_insensitive(true).build();
             set.add(glob.map_err(|error| bad(error.to_string()))?);
         }
-        set.build().map(Self).map_err(|_| bad("the combined globs are too large".to_owned()))
+        let set = set.build().map_err(|_| bad("the combined globs are too large".to_owned()))?;
+        let prefix = |glob: &String| {
+            let is_special = |c: char| !c.is_ascii() || "*?[{\\".contains(c);
+            glob.trim().split(is_special).next().unwrap_or_default().to_ascii_lowercase()
+        };
+        let mut prefixes: Vec<_> = globs.iter().map(prefix).collect();
+        prefixes.sort();
+        prefixes.dedup_by(|longer, shorter| longer.starts_with(shorter.as_str()));
+        Ok(Self { set, prefixes })
     }
 
     /// Checks whether any of the globs matches `name`.
     pub fn is_match(&self, name: &str) -> bool {
-        self.0.is_match(name)
+        self.set.is_match(name)
     }
 }
 

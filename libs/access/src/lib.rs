@@ -60,7 +60,7 @@ pub use entry::Entry;
 pub use globs::Globs;
 pub use key::{KEY_PREFIX, Key, id_of_hash};
 pub use keys::{DeclaredKey, Holder, Keys, check_name, start_of_day};
-pub use readable::{Digest, Readable};
+pub use readable::{Digest, NameIndex, Readable};
 pub use rights::{HostRights, Rights};
 pub use rule::Rule;
 pub use scope::Scope;

@@ -3,6 +3,7 @@
 use ax_model::{Code, CodedError};
 use ax_proto::search as pb;
 use bytes::Bytes;
+use std::sync::Arc;
 
 /// A hash that identifies a set of repositories. It depends only on the names in the set.
 pub type Digest = [u8; 32];
@@ -17,11 +18,39 @@ pub struct Readable {
     epoch: u64,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 struct Set {
     /// The concatenated ids, in sorted order.
     ids: Bytes,
     digest: Digest,
+    /// The sorted names, if the set is small and was compiled on this node.
+    names: Option<Arc<[Arc<str>]>>,
+}
+
+impl PartialEq for Set {
+    fn eq(&self, other: &Self) -> bool {
+        self.digest == other.digest
+    }
+}
+
+impl Eq for Set {}
+
+/// A list of repository names in which the members of a set can be found without reading the whole list.
+#[derive(Debug)]
+pub struct NameIndex(Vec<(Id, u32)>);
+
+impl NameIndex {
+    /// Indexes `names` by their position.
+    pub fn new<'a>(names: impl Iterator<Item = &'a str>) -> Self {
+        let mut ids: Vec<_> = names.map(hash_name).zip(0..).collect();
+        ids.sort_unstable();
+        Self(ids)
+    }
+
+    /// Returns the number of names.
+    pub fn num_names(&self) -> usize {
+        self.0.len()
+    }
 }
 
 impl Readable {
@@ -36,7 +65,38 @@ impl Readable {
     }
 
     pub(crate) fn from_sorted(ids: Bytes) -> Self {
-        Self { set: Some(Set { digest: blake3::hash(&ids).into(), ids }), epoch: 0 }
+        Self { set: Some(Set { digest: blake3::hash(&ids).into(), ids, names: None }), epoch: 0 }
+    }
+
+    /// Adds the sorted names of the members.
+    pub(crate) fn with_names(mut self, names: Arc<[Arc<str>]>) -> Self {
+        self.set.iter_mut().for_each(|set| set.names = Some(names.clone()));
+        self
+    }
+
+    /// Returns the sorted names of the members, if they are known. A set of very many repositories has none, and
+    /// neither does a set from another node.
+    pub fn names(&self) -> Option<&[Arc<str>]> {
+        self.set.as_ref()?.names.as_deref()
+    }
+
+    /// Calls `visit` with the position of each readable name in `index`. Iterates over the shorter of the two.
+    pub fn for_each_in(&self, index: &NameIndex, mut visit: impl FnMut(u32)) {
+        let Some(set) = &self.set else { return index.0.iter().for_each(|(_, at)| visit(*at)) };
+        let (ids, entries) = (set.ids.as_chunks().0, &index.0);
+        if ids.len() >= entries.len() {
+            return entries
+                .iter()
+                .filter(|(id, _)| contains(ids, *id))
+                .for_each(|(_, at)| visit(*at));
+        }
+        for id in ids {
+            let Some(first) = find(entries.len(), |at| entries[at].0, *id) else { continue };
+            entries[first..]
+                .iter()
+                .take_while(|entry| entry.0 == *id)
+                .for_each(|(_, at)| visit(*at));
+        }
     }
 
     /// Tags the set with the coordination store revision that it was computed from.
@@ -74,13 +134,15 @@ impl Readable {
 
     /// Returns the size in memory, in bytes.
     pub fn num_bytes(&self) -> u64 {
-        (size_of::<Self>() + self.set.as_ref().map_or(0, |set| set.ids.len())) as u64
+        (size_of::<Self>()
+            + self.set.as_ref().map_or(0, |set| set.ids.len())
+            + self.names().map_or(0, size_of_val)) as u64
     }
 
     /// Encodes the set for a leaf. Without `with_ids`, the ids are omitted and the leaf must have
     /// the set cached.
     pub fn to_message(&self, with_ids: bool) -> pb::Readable {
-        let Some(Set { ids, digest }) = &self.set else {
+        let Some(Set { ids, digest, .. }) = &self.set else {
             return pb::Readable { everything: true, ..Default::default() };
         };
         let (digest, ids) = (Bytes::copy_from_slice(digest), with_ids.then(|| ids.clone()));
@@ -115,25 +177,29 @@ impl Readable {
     }
 }
 
-/// Looks up `id` by interpolation search. Ids are uniformly distributed, and a binary search of
-/// 100,000 ids is dominated by cache misses.
 fn contains(ids: &[Id], id: Id) -> bool {
-    let Some(last) = ids.len().checked_sub(1) else { return false };
-    let (wanted, value) = (u128::from_be_bytes(id), |at: usize| u128::from_be_bytes(ids[at]));
+    find(ids.len(), |at| ids[at], id).is_some()
+}
+
+/// Returns the first position of `id` among `len` sorted ids, by interpolation search. Ids are uniformly
+/// distributed, and a binary search of 100,000 ids is dominated by cache misses.
+fn find(len: usize, id_at: impl Fn(usize) -> Id, id: Id) -> Option<usize> {
+    let last = len.checked_sub(1)?;
+    let (wanted, value) = (u128::from_be_bytes(id), |at: usize| u128::from_be_bytes(id_at(at)));
     // Estimate an index by scaling the top 64 bits of an id to the length. Correct the estimate
     // three times by the remaining distance, then finish with a linear scan.
-    let place = |value: u128| (((value >> 64) * ids.len() as u128) >> 64) as usize;
+    let place = |value: u128| (((value >> 64) * len as u128) >> 64) as usize;
     let mut at = place(wanted);
     for _ in 0..3 {
         at = (at + place(wanted)).saturating_sub(place(value(at))).min(last);
     }
-    while at > 0 && value(at) > wanted {
+    while at > 0 && value(at) >= wanted {
         at -= 1;
     }
     while at < last && value(at) < wanted {
         at += 1;
     }
-    value(at) == wanted
+    (value(at) == wanted).then_some(at)
 }
 
 pub(crate) fn hash_name(name: &str) -> Id {
@@ -153,6 +219,22 @@ mod tests {
             ids.sort_unstable();
             let set = Readable::from_sorted(ids.concat().into());
             assert!((0..2 * size + 9).all(|it| set.has(&it.to_string()) == (it < size)), "{size}");
+        }
+    }
+
+    #[test]
+    fn members_are_found_in_shorter_and_longer_lists() {
+        let names: Vec<_> = (0..300).chain([21]).map(|number| number.to_string()).collect();
+        let index = NameIndex::new(names.iter().map(String::as_str));
+        for size in [0, 5, 2000] {
+            let members: Vec<_> = (0..size).map(|number| (7 * number).to_string()).collect();
+            let set = Readable::everything().narrowed(members.iter().map(String::as_str));
+            let mut found = Vec::new();
+            set.for_each_in(&index, |at| found.push(at as usize));
+            found.sort_unstable();
+            let expected: Vec<_> =
+                (0..names.len()).filter(|at| members.contains(&names[*at])).collect();
+            assert_eq!(found, expected);
         }
     }
 

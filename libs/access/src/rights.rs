@@ -26,6 +26,8 @@ pub struct HostRights {
     pub server: String,
     /// Space-separated ids of the repositories on that host.
     pub repositories: Bytes,
+    /// The digest of `repositories`, if they are in the object store. They are then empty until they are loaded.
+    pub stored: Option<Digest>,
     /// Ids to exclude, because a webhook indicated that access may have been revoked.
     pub withheld: Vec<String>,
 }
@@ -72,12 +74,29 @@ impl Rights {
 
     /// Returns a hash that is equal for callers who get the same read access from the same rules.
     pub fn digest(&self) -> Digest {
+        self.hash(true)
+    }
+
+    /// Like [`Self::digest`], but may be revealed to the caller. The ids that are withheld from a stored list
+    /// include repositories that the account cannot read, so they are left out.
+    pub fn public_digest(&self) -> Digest {
+        self.hash(false)
+    }
+
+    /// Returns the linked accounts, so that their stored lists can be loaded.
+    pub fn hosts_mut(&mut self) -> &mut [HostRights] {
+        &mut self.hosts
+    }
+
+    fn hash(&self, with_all_withheld: bool) -> Digest {
         let mut hasher = blake3::Hasher::new();
         hasher.update(format!("{:?}", (self.reads_all, &self.within, self.rules.len())).as_bytes());
         for rule in &self.rules {
             hasher.update(&rule.digest);
         }
-        for HostRights { server, repositories, withheld } in &self.hosts {
+        for HostRights { server, repositories, stored, withheld } in &self.hosts {
+            let withheld = if with_all_withheld || stored.is_none() { &withheld[..] } else { &[] };
+            let repositories = stored.as_ref().map_or(&repositories[..], |digest| digest);
             hasher.update(format!("{:?}", (server, withheld, repositories.len())).as_bytes());
             hasher.update(repositories);
         }

@@ -10,7 +10,7 @@ pub struct Rule {
     /// The original grant, with whitespace trimmed from its names.
     pub grant: Grant,
     pub(crate) role: Scope,
-    globs: Globs,
+    pub(crate) globs: Globs,
     /// Hash of the conditions that select repositories.
     pub(crate) digest: Digest,
 }

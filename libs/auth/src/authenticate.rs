@@ -40,7 +40,10 @@ impl Gate {
             let caller = caller.unwrap_or_else(|fault| anybody(Some(fault)));
             return Ok(self.with_visibility(caller, Visibility::everything()));
         }
-        let caller = caller?;
+        let mut caller = caller?;
+        if self.wake_accounts(&caller).await? {
+            caller = Box::pin(self.identify(is_mcp, headers, peer)).await?;
+        }
         let visibility = self.visibility_for(&caller, &caller.rights).await?;
         Ok(self.with_visibility(caller, visibility))
     }

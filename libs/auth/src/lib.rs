@@ -14,6 +14,7 @@
 //!
 //! See `docs/guides/sign-in.md` for the user documentation.
 
+mod account_sync;
 mod accounts;
 mod admin_token;
 mod admission;
@@ -26,6 +27,7 @@ mod cookies;
 mod jwt;
 mod key_cache;
 mod keys;
+mod large_accounts;
 mod mcp;
 mod model_audit;
 mod oauth;
@@ -69,6 +71,7 @@ pub struct Gate {
     proxy: Option<proxy::Proxy>,
     provider: Option<oidc::Provider>,
     code_hosts: BTreeMap<String, accounts::CodeHost>,
+    large_accounts: large_accounts::LargeAccounts,
     /// Recently started background writes, so that a burst of requests causes only one write.
     begun: quick_cache::sync::Cache<blake3::Hash, ()>,
     /// Whether this cluster is a standby region, whose permissions are a copy.
@@ -90,9 +93,11 @@ impl Gate {
     pub fn new(
         settings: &AccessSettings,
         admin_token: AdminToken,
-        view: Option<&ClusterView>,
+        backends: Option<(&ClusterView, &ax_store::Store)>,
     ) -> Result<Arc<Self>, CodedError> {
         settings.check()?;
+        let view = backends.map(|(view, _)| view);
+        let backends = backends.map(|(view, store)| (store.clone(), view.members.clone()));
         let standby = view.map(|view| view.standby.clone()).unwrap_or_default();
         let (access, view) = (&settings.access, view.filter(|_| admin_token.is_set()));
         if settings.is_required() && view.is_none() {
@@ -124,6 +129,7 @@ impl Gate {
                 .iter()
                 .map(code_host)
                 .collect::<Result<_, CodedError>>()?,
+            large_accounts: large_accounts::LargeAccounts::new(backends),
             begun: quick_cache::sync::Cache::new(10_000),
             rates: rate::Rates::new(if settings.is_required() {
                 access.requests_per_minute

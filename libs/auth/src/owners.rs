@@ -52,6 +52,9 @@ impl Gate {
             return Ok(Some(Visibility::everything()));
         }
         self.check_fresh()?;
+        if let Some(caller) = self.as_caller(owner) {
+            self.wake_accounts(&caller).await?;
+        }
         let Some(caller) = self.as_caller(owner) else { return Ok(None) };
         self.visibility_for(&caller, &caller.rights).await.map(Some)
     }

@@ -127,7 +127,7 @@ impl Gate {
         rights: &Rights,
     ) -> Result<Visibility, CodedError> {
         let name = caller.person.as_ref().map_or(&caller.name, |person| &person.id);
-        let holder = format!("{name} {}", blake3::Hash::from_bytes(caller.rights.digest()));
+        let holder = format!("{name} {}", blake3::Hash::from_bytes(caller.rights.public_digest()));
         // Operators get unencrypted version tokens: they can already see shard positions in the
         // status, and their commands compare those positions.
         let is_concealed = caller.rights.scope < Scope::Operator && !caller.rights.is_unlimited();
@@ -144,7 +144,8 @@ impl Gate {
             return Ok(Readable::nothing());
         };
         let compile = async {
-            let (compiled, rights) = (compiled.clone(), rights.clone());
+            let (compiled, rights) =
+                (compiled.clone(), self.large_accounts.load_lists(rights).await?);
             Ok::<_, CodedError>(blocking(move || compiled.readable(&rights)).await?)
         };
         Ok(compiled.sets.get_or_insert_async(&rights.digest(), compile).await?.at(epoch))

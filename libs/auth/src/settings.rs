@@ -56,6 +56,8 @@ pub struct AccessSection {
     pub host_sync_seconds: u32,
     /// How long permissions fetched from a code host remain valid, in seconds.
     pub host_max_age_seconds: u32,
+    /// How long after a user's last request a large account is still refreshed.
+    pub host_idle_seconds: u32,
     /// Maximum number of requests per minute for each user or key, per node. Zero means no limit.
     pub requests_per_minute: u32,
     /// Whether to index submodules when sign-in is enabled. Anyone who can read a repository can
@@ -121,6 +123,7 @@ impl Default for AccessSection {
             owner_days: 30,
             max_age_seconds: 300,
             host_sync_seconds: 900,
+            host_idle_seconds: 7200,
             host_max_age_seconds: 4 * 3600,
             requests_per_minute: 6000,
             submodules: false,

@@ -41,7 +41,11 @@ impl Client {
 
     fn with_headers(base: &str, timeout: Duration, headers: HeaderMap) -> Result<Self, ApiError> {
         let base = base.trim_end_matches('/').to_owned();
+        // Reading the system's certificates takes longer than a search of a local server.
+        let is_local = reqwest::Url::parse(&base)
+            .is_ok_and(|url| url.scheme() == "http" && ax_outgoing::is_loopback(&url));
         let http = ax_outgoing::client(|builder| {
+            let builder = if is_local { builder.tls_certs_only([]) } else { builder };
             builder
                 .redirect(Default::default())
                 .connect_timeout(Duration::from_secs(3))

@@ -8,7 +8,7 @@ use crate::{Cluster, Generations, Member, Role, jobs::job::Task};
 use ax_model::{Code, CodedError, Generation, Tokenizer};
 
 /// The feature level of this release. See `ax.cluster.v1.Member` for the meaning of each level.
-pub const LEVEL: u32 = 6;
+pub const LEVEL: u32 = 7;
 /// Level required for jobs and drains.
 const JOBS: u32 = 1;
 /// Level required for code host connections.
@@ -23,6 +23,8 @@ pub const PLUGINS: u32 = 4;
 const PURGES: u32 = 5;
 /// Level required for the history index and for monitors.
 const HISTORY: u32 = 6;
+/// Level required for account lists in the object store. An older query node would drop the reference to the list.
+pub const STORED_LISTS: u32 = 7;
 
 impl Cluster {
     /// Fails if any member is too old to support the history index and monitors.

@@ -34,7 +34,7 @@ pub use facts_proto::{facts_from_proto, facts_to_proto, registered_facts};
 pub use generation_watch::GenerationWatch;
 pub use generations::{Generations, state_name};
 pub use journal::Cursor;
-pub use level::{LEVEL, PLUGINS as PLUGINS_LEVEL};
+pub use level::{LEVEL, PLUGINS as PLUGINS_LEVEL, STORED_LISTS as STORED_LISTS_LEVEL};
 pub use lock::{Lock, LockHolder};
 pub use membership::Membership;
 

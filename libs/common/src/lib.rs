@@ -5,6 +5,7 @@ mod backoff;
 pub mod dates;
 mod duration;
 pub mod git;
+mod memory;
 mod quantity;
 pub mod sse;
 pub mod time;
@@ -12,4 +13,5 @@ pub mod version;
 
 pub use backoff::Backoff;
 pub use duration::{format_age, has_unit, parse_duration, parse_timeout};
+pub use memory::MemoryUse;
 pub use quantity::{format_bytes, plural};

@@ -132,6 +132,7 @@ fn access(config: &Config) -> Result<(), CodedError> {
     within("access.session_seconds", access.session_seconds.into(), 60, 90 * 86_400)?;
     within("access.owner_days", access.owner_days.into(), 1, 366)?;
     within("access.max_age_seconds", access.max_age_seconds.into(), 2, 7 * 86_400)?;
+    within("access.host_idle_seconds", access.host_idle_seconds.into(), 1, 31_536_000)?;
     within("access.host_sync_seconds", access.host_sync_seconds.into(), 1, 43_200)?;
     // The upper limit is half the retention time of permission changes reported by webhooks.
     let least = 2 * u64::from(access.host_sync_seconds);

@@ -436,7 +436,7 @@ impl Default for QuerySection {
             mcp_origins: Vec::new(),
             local_only: false,
             cache_bytes: 0,
-            result_cache_bytes: 32 << 20,
+            result_cache_bytes: ax_common::MemoryUse::Results.num_bytes(),
             result_cache_seconds: 300,
             ranking_file: String::new(),
             replicas: 2,
@@ -450,7 +450,7 @@ impl Default for QuerySection {
             max_queued: 4096,
             work_limit: 0,
             reader_timeout_ms: 30_000,
-            answer_bytes: 1 << 30,
+            answer_bytes: ax_common::MemoryUse::Responses.num_bytes(),
             keep_alive_seconds: 3660,
             drain_ms: 10_000,
         }

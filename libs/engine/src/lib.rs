@@ -41,6 +41,7 @@ pub use rank::file_role::is_test_path;
 pub use search::{
     file_search::{FileSearch, UnindexedHit},
     history::{CommitMatcher, CommitPrefilter, CommitSource, HistoryOutcome, Trigrams},
+    repository_filters::WantedRepositories,
     structure::structural_pattern,
     unindexed::matching_lines,
     validate::check_names,
@@ -60,4 +61,7 @@ pub use types::{
     lines::{LineHit, Lines, unpack_lines},
     ranking_parameters::{Parameter, ParameterError, RankingParameters},
 };
-pub use util::prefetch::{prefetch, prefetching};
+pub use util::{
+    name_trigrams::NameTrigrams,
+    prefetch::{prefetch, prefetching},
+};

@@ -20,7 +20,7 @@ mod token;
 mod validation;
 mod webhook;
 
-pub use account::{Account, AccountHost};
+pub use account::{Account, AccountHost, Reuse};
 pub use client::{Client, Identity, Listed, Listing};
 pub use error::HostError;
 pub use hosts::{CodeHost, HOSTS, KINDS, webhook_at, webhook_guide};

@@ -31,7 +31,7 @@ use axum::{
 };
 use http::StatusCode;
 use serde_json::json;
-use std::{collections::BTreeMap, ops::Bound};
+use std::collections::BTreeMap;
 
 pub(super) const PARAMETERS: &[&str] = &["after", "limit"];
 
@@ -76,8 +76,11 @@ pub async fn known_repositories(
     let end = known.keys().next_back().filter(|_| page.more).cloned();
     if let Some(cluster) = &state.cluster {
         let rows = cluster.registrations.rows();
-        let may_read = |name: &str| state.root.may_read(name);
-        for (name, registration) in page_rows(&rows, after, end.as_deref(), limit, may_read) {
+        let readable = state.root.readable_registrations(&rows, after);
+        let on_page = readable.take_while(|row| end.as_ref().is_none_or(|end| row.name <= *end));
+        // One more than `limit` is enough to show that there is another page.
+        for registration in on_page.take(limit as usize + 1) {
+            let name = &registration.name;
             let entry = known.entry(name.clone()).or_insert_with(|| registered(registration));
             annotate(entry, registration, cluster.progress.rows().get(name), &state.root);
         }
@@ -87,22 +90,6 @@ pub async fn known_repositories(
     }
     page.more |= known.len() > limit as usize;
     Ok((known.into_values().take(limit as usize).collect(), page))
-}
-
-/// Returns the readable registrations after `after` and up to `end`. Stops at one more than
-/// `limit`, which is enough to show that there is another page.
-fn page_rows<'a>(
-    rows: &'a BTreeMap<String, Registration>,
-    after: &str,
-    end: Option<&str>,
-    limit: u32,
-    may_read: impl Fn(&str) -> bool,
-) -> Vec<(&'a String, &'a Registration)> {
-    rows.range::<str, _>((Bound::Excluded(after), Bound::Unbounded))
-        .take_while(|(name, _)| end.is_none_or(|end| name.as_str() <= end))
-        .filter(|(name, _)| may_read(name.as_str()))
-        .take(limit as usize + 1)
-        .collect()
 }
 
 /// Returns one repository.
@@ -383,22 +370,4 @@ fn annotate(
     known.progress = progress.map(|progress| {
         IngestProgress { version: root.encode_token(&progress.version), ..progress.clone() }.into()
     });
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn page_stops_at_its_end_or_one_past_its_limit() {
-        let rows: BTreeMap<String, Registration> =
-            ('a'..='z').map(|name| (name.to_string(), Registration::default())).collect();
-        let names = |after: &str, end: Option<&str>, limit: u32| -> String {
-            let page = page_rows(&rows, after, end, limit, |name| name != "c");
-            page.into_iter().map(|(name, _)| name.as_str()).collect()
-        };
-        assert_eq!(names("a", None, 2), "bde");
-        assert_eq!(names("", Some("d"), 10), "abd");
-        assert_eq!(names("z", None, 10), "");
-    }
 }

@@ -49,12 +49,13 @@ pub(super) async fn search(
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
     let (request, is_grouped) =
         (parse_search_request(&params, request_id)?, params.switch("group")?);
-    let answer = Searcher::new(&state.root).search(packed(request)).await?;
+    let (searcher, request) = (Searcher::new(&state.root), packed(request));
     if is_grouped {
+        let answer = Box::pin(searcher.search_to_group(request)).await?;
         let response = blocking(move || Json(grouped_body(answer)).into_response()).await;
         return Ok(response.map_err(CodedError::from)?);
     }
-    let json = encode_response(answer).await?;
+    let json = encode_response(searcher.search(request).await?).await?;
     Ok(([(CONTENT_TYPE, "application/json")], Body::new(ChunkedBody(json))).into_response())
 }
 
@@ -95,6 +96,8 @@ pub fn parse_search_request(params: &Params, id: RequestId) -> Result<SearchRequ
         max_lines: params.number("max_lines", 1)?,
         signals: false,
         packed_lines: false,
+        prose: false,
+        skip_copies: false,
     };
     Ok(SearchRequest {
         query: params.given("q")?.to_owned(), // the parser rejects an empty query

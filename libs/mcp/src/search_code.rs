@@ -44,6 +44,9 @@ pub(super) struct Arguments {
     /// Number of context lines around each match, from 0 to 10.
     #[serde(default)]
     context_lines: u32,
+    /// Count all matches, which takes longer. Later pages always do. Default: false.
+    #[serde(default)]
+    count: bool,
     /// Maximum files per page. Default: 20.
     #[serde(default)]
     limit: usize,
@@ -100,14 +103,19 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
             .is_ok_and(|parsed| parsed.to_string() == query.to_string());
     let query = if is_typed { typed } else { query.to_string() };
     let context_lines = args.context_lines.min(10);
-    let options =
-        SearchOptions { context_lines, max_lines_per_file: ALL_LINES, ..Default::default() };
+    let options = SearchOptions {
+        context_lines,
+        max_lines_per_file: excerpt::CANDIDATE_LINES,
+        ..Default::default()
+    };
     let request =
         SearchRequest { query: query.clone(), options: Some(options), ..Default::default() };
-    let (files, summary) = Searcher::new(root).first_files(request, cursor.before + limit).await?;
+    let (mut files, summary) =
+        Searcher::new(root).first_files(request, cursor.before + limit).await?;
+    let may_count =
+        (args.count || cursor.before > 0) && args.mode != Mode::Keyword && query_mode.is_none();
     let mut answer = Answer {
-        totals: totals(root, &query, &summary, args.mode != Mode::Keyword && query_mode.is_none())
-            .await,
+        totals: totals(root, &query, &summary, may_count).await,
         unit: "files",
         more: summary.more,
         ..Answer::default()
@@ -142,6 +150,17 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
         return Ok(answer.ranked(&state.root, &cursor, usize::MAX, args.max_tokens));
     }
     let are_few = !summary.more && summary.num_lines <= u64::from(ALL_LINES);
+    let is_cut = |file: &FileMatch| file.num_matched_lines > u64::from(excerpt::CANDIDATE_LINES);
+    if are_few && files.iter().any(is_cut) {
+        let options = SearchOptions { max_lines_per_file: ALL_LINES, limit: ALL_LINES, ..options };
+        let whole = Searcher::new(root).search_auxiliary(&query, options).await?.files;
+        for file in files.iter_mut().filter(|file| is_cut(file)) {
+            let same = whole.iter().find(|other| {
+                (&other.repo, &other.path, &other.blob) == (&file.repo, &file.path, &file.blob)
+            });
+            same.into_iter().for_each(|other| file.lines.clone_from(&other.lines));
+        }
+    }
     let num = if are_few { usize::MAX } else { FEW_LINES };
     answer.is_excerpt = files.iter().any(|file| file.num_matched_lines > num as u64);
     if answer.is_excerpt {
@@ -151,7 +170,12 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Co
                 .to_owned(),
         );
     }
-    answer.entries.extend(files.iter().map(|file| entry(&scope, file, num, context_lines.into())));
+    // Files after this page only show that there is another page.
+    let (formatted, later) = files.split_at(files.len().min(cursor.before + limit));
+    answer
+        .entries
+        .extend(formatted.iter().map(|file| entry(&scope, file, num, context_lines.into())));
+    answer.entries.extend(later.iter().map(|file| Entry::plain(file.path.clone())));
     let groups = summary
         .groups
         .iter()
@@ -242,7 +266,9 @@ fn entry(scope: &Scope, file: &FileMatch, num: usize, context: u64) -> Entry {
             left => format!("{} (+{}){lines}", file.path, counted(left, "line", true)),
         }
     };
-    let forms = [(num, context), (num, 0), (FEW_LINES, 0), (1, 0), (0, 0)].map(form).to_vec();
+    let sizes = [(num, context), (num, 0), (FEW_LINES, 0), (1, 0), (0, 0)];
+    let forms =
+        sizes.chunk_by(|a, b| a == b).flat_map(|same| vec![form(same[0]); same.len()]).collect();
     Entry { heading: scope.heading(&file.repo, &file.branches), forms }
 }
 

@@ -29,7 +29,7 @@ pub use clock::{now_ms, unix_ms};
 pub use error::{Code, CodedError};
 pub use facts::{PartialFacts, RepositoryFacts};
 pub use history::{HISTORY_PREFIX, HistoryDepth};
-pub use html::escape_html;
+pub use html::{escape_html, push_escaped_html};
 pub use key::{DocKey, InvalidKey, RepoName};
 pub use manifest::{ContentHash, Manifest, Rebuild, SegmentEntry, SegmentId, Stored, percent};
 pub use position::{

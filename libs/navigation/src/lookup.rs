@@ -18,8 +18,6 @@ use tokio::{
 /// Maximum number of resolver threads. They wait for leaves, which also need blocking threads, so
 /// they must never use up the pool.
 const MAX_THREADS: usize = 32;
-/// Memory limit for parsed files.
-const CACHE_BYTES: u64 = 128 << 20;
 
 /// The state that all resolvers on a node share.
 pub struct Resolvers {
@@ -31,7 +29,7 @@ impl Resolvers {
     /// Creates the state, with a queue for up to `max_queued` requests.
     pub fn new(max_queued: usize) -> Self {
         Self {
-            cache: Arc::new(ModelCache::new(CACHE_BYTES)),
+            cache: Arc::new(ModelCache::new(ax_common::MemoryUse::ParsedFiles.num_bytes())),
             admission: Admission::new(MAX_THREADS, max_queued, metrics::Gauge::noop()),
         }
     }

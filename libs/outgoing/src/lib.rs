@@ -35,6 +35,12 @@ pub fn client(adjust: impl Fn(ClientBuilder) -> ClientBuilder) -> reqwest::Resul
     builder().build().or_else(|_| builder().tls_certs_only([]).build())
 }
 
+/// Checks whether `url` names this machine.
+pub fn is_loopback(url: &reqwest::Url) -> bool {
+    let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
+    host == "localhost" || host.parse().is_ok_and(|address: std::net::IpAddr| address.is_loopback())
+}
+
 /// Describes a failed request by its root cause, and names the proxy if there is one. The result
 /// never contains the URL, which may be a secret.
 pub fn reason(error: &reqwest::Error) -> String {

@@ -2,7 +2,6 @@
 
 use hyper_util::client::proxy::matcher::Matcher;
 use reqwest::{Proxy, Url};
-use std::net::IpAddr;
 
 pub(crate) struct ProxyRules {
     /// The proxy for each scheme, with any credentials. Empty if there is none.
@@ -47,8 +46,7 @@ impl ProxyRules {
     /// Returns the host and port of the proxy for `url`. Loopback addresses never use a proxy,
     /// which would receive the credentials and then connect to its own machine.
     fn proxy_host(&self, url: &Url) -> Option<String> {
-        let host = url.host_str()?.trim_matches(['[', ']']);
-        if host == "localhost" || host.parse().is_ok_and(|address: IpAddr| address.is_loopback()) {
+        if crate::is_loopback(url) {
             return None;
         }
         let proxy = self.matcher.intercept(&url.origin().ascii_serialization().parse().ok()?)?;

@@ -2,7 +2,10 @@
 //! lines.
 
 use ax_proto::search::{FileMatch, Line, Span};
-use std::{cmp::Reverse, collections::BTreeSet};
+use ax_syntax::{SnippetLexer, Token, TokenKind};
+use std::{cmp::Reverse, collections::BTreeSet, ops::Range};
+
+const ELLIPSIS: &str = "…";
 
 /// Number of matched lines to request per file, as candidates for the excerpt.
 pub const CANDIDATE_LINES: u32 = 12;
@@ -54,12 +57,9 @@ pub fn num_left(file: &FileMatch, runs: &[Vec<&Line>]) -> u64 {
 /// Truncates a line to about `max_bytes` around its first match, marking omitted text with `…`.
 pub fn shortened(line: &Line, max_bytes: usize) -> Line {
     let text = line.text.as_str();
-    let first = line.ranges.first().map_or(0, |span| span.start as usize);
-    let start = first.saturating_sub(max_bytes / 3).min(text.len().saturating_sub(max_bytes));
-    let (start, end) =
-        (text.floor_char_boundary(start), text.ceil_char_boundary(start + max_bytes));
-    let before = if start > 0 { "…" } else { "" };
-    let after = if end < text.len() || line.cut { "…" } else { "" };
+    let Range { start, end } = window(line, max_bytes);
+    let before = if start > 0 { ELLIPSIS } else { "" };
+    let after = if end < text.len() || line.cut { ELLIPSIS } else { "" };
     let moved = |at: u32| ((at as usize).clamp(start, end) - start + before.len()) as u32;
     let ranges = line.ranges.iter().take_while(|span| span.start as usize <= end);
     Line {
@@ -69,6 +69,46 @@ pub fn shortened(line: &Line, max_bytes: usize) -> Line {
             .collect(),
         ..*line
     }
+}
+
+/// Returns the syntax tokens of `lines`, and the offset among them at which each [`shortened`] line begins. Returns
+/// `None` if the file has no `prose`.
+pub fn highlight(
+    file: &FileMatch,
+    lines: &[&Line],
+    max_bytes: usize,
+) -> Option<(Vec<Token>, Vec<usize>)> {
+    let parts = file.prose.as_ref()?.parts.as_chunks::<4>().0;
+    let lexer = SnippetLexer::new(ax_syntax::find_language(&file.language)?)?;
+    let (mut tokens, mut starts, mut offset) = (Vec::new(), Vec::new(), ELLIPSIS.len());
+    for line in lines {
+        let (text, mut at) = (line.text.as_str(), 0);
+        let first = parts.partition_point(|[number, ..]| u64::from(*number) < line.number);
+        for [_, start, end, kind] in
+            parts[first..].iter().take_while(|[number, ..]| u64::from(*number) == line.number)
+        {
+            let [start, end] = [start, end].map(|place| (*place as usize).clamp(at, text.len()));
+            lexer.add_words(text, at..start, offset, &mut tokens);
+            let kind = [None, Some(TokenKind::Comment), Some(TokenKind::String)]
+                .get(*kind as usize)
+                .copied()
+                .flatten();
+            tokens.extend(kind.map(|kind| (offset + start..offset + end, kind)));
+            at = end;
+        }
+        lexer.add_words(text, at..text.len(), offset, &mut tokens);
+        let start = window(line, max_bytes).start;
+        starts.push(offset + start - if start > 0 { ELLIPSIS.len() } else { 0 });
+        offset += text.len() + 2 * ELLIPSIS.len();
+    }
+    Some((tokens, starts))
+}
+
+/// Returns the part of a line that [`shortened`] keeps.
+fn window(line: &Line, max_bytes: usize) -> Range<usize> {
+    let (text, first) = (&line.text, line.ranges.first().map_or(0, |span| span.start as usize));
+    let start = first.saturating_sub(max_bytes / 3).min(text.len().saturating_sub(max_bytes));
+    text.floor_char_boundary(start)..text.ceil_char_boundary(start + max_bytes)
 }
 
 /// Returns a line's sort key: the number of distinct matched words, whether the line is code, and

@@ -4,7 +4,7 @@
 //! reveal a repository that the caller may not read.
 
 use ax_proto::search::FileMatch;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 /// A file, and the lower-ranked files that are shown with it. All are in the order of the response.
 #[derive(Debug)]
@@ -42,6 +42,25 @@ pub fn group_files(files: &[FileMatch]) -> Vec<FileGroup<'_>> {
         }
     }
     groups
+}
+
+/// Removes the files that are not in the first `num` groups. Returns whether there were any.
+pub(crate) fn retain_first_groups(files: &mut Vec<FileMatch>, num: usize) -> bool {
+    let members = |group: FileGroup<'_>| -> Vec<*const FileMatch> {
+        [vec![group.file], group.other_versions, group.copies]
+            .into_iter()
+            .flatten()
+            .map(std::ptr::from_ref)
+            .collect()
+    };
+    let later: HashSet<_> = group_files(files).into_iter().skip(num).flat_map(members).collect();
+    let mut is_kept = files
+        .iter()
+        .map(|file| !later.contains(&std::ptr::from_ref(file)))
+        .collect::<Vec<_>>()
+        .into_iter();
+    files.retain(|_| is_kept.next().unwrap_or(true));
+    !later.is_empty()
 }
 
 /// Returns the file name and blob ID, which copies share. Returns `None` if only the path matched,

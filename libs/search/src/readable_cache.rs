@@ -3,16 +3,12 @@
 use ax_access::{Digest, Readable};
 use quick_cache::{Weighter, sync::Cache};
 
-/// Maximum size of all cached sets. A set of 100,000 repositories takes 1.6 MB, and is shared by
-/// users with the same grants.
-const MAX_BYTES: u64 = 256 << 20;
-
-/// Sets of readable repositories, keyed by digest.
+/// Sets of readable repositories, keyed by digest. A set of 100,000 repositories takes 1.6 MB.
 pub type ReadableCache = Cache<Digest, Readable, ByBytes>;
 
 /// Creates an empty cache. It has few shards, because each set has to fit into one shard.
 pub fn new() -> ReadableCache {
-    Cache::with_weighter(256, MAX_BYTES, ByBytes)
+    Cache::with_weighter(256, ax_common::MemoryUse::ReadableSets.num_bytes(), ByBytes)
 }
 
 /// Weighs a set by its size in memory.

@@ -16,6 +16,7 @@
 //! plugins/components/{sha256 in hex}.wasm                 a version of a plugin
 //! scip/uploads/{repository's hash}/{id}.pb                the description of a SCIP upload, which makes it visible
 //! scip/parts/{repository's hash}/{id}-{number:06}.pb      a part of a SCIP upload
+//! accounts/{blake3 in hex}.zst                            the repositories that a linked account can read
 //! probe/{random}                                          a temporary object for the start-up probe
 //! marker                                                  marks an external store that holds generations
 //! ```
@@ -288,6 +289,14 @@ pub(crate) fn components() -> Path {
 
 pub(crate) fn component(sha256: &str) -> Path {
     components().join(format!("{sha256}.wasm"))
+}
+
+pub(crate) fn account_lists() -> Path {
+    Path::from("accounts")
+}
+
+pub(crate) fn account_list(hash: ax_model::ContentHash) -> Path {
+    account_lists().join(format!("{hash}.zst"))
 }
 
 pub(crate) fn scip_uploads() -> Path {

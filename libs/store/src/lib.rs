@@ -4,6 +4,7 @@
 //! epochs ensure that only one writer can publish. Shard assignment, the timing of writes and the
 //! segment format belong to other crates.
 
+mod account_lists;
 mod archive;
 mod backends;
 mod blobs;

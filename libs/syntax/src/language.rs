@@ -87,13 +87,6 @@ impl Language {
         };
         Duration::from_nanos(nanos.saturating_mul(num_bytes as u64))
     }
-
-    /// Estimates the time to build a syntax tree, as [`highlight`](crate::highlight()) does, for
-    /// `num_bytes` of text on one modern core. Returns zero if there is no grammar.
-    pub fn parsing_time(&self, num_bytes: usize) -> Duration {
-        let nanos = self.grammar.map_or(0, |_| grammar::NANOS_PER_BYTE);
-        Duration::from_nanos(nanos.saturating_mul(num_bytes as u64))
-    }
 }
 
 impl PartialEq for Language {

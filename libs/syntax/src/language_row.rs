@@ -150,6 +150,9 @@ pub(crate) struct GrammarRules {
     /// Built-in variables that look like metavariables, without their `$`.
     pub globals: &'static [&'static str],
     pub words: Words,
+    /// The words and comment marks that search results highlight. `None` if the query does not mark all text that
+    /// is not code, so that results have to be parsed.
+    pub vocabulary: Option<&'static crate::highlight::vocabulary::Vocabulary>,
 }
 
 /// The protection against a defect in a grammar's external scanner.

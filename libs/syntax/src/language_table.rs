@@ -6,7 +6,7 @@
 //! 1. Add its `tree-sitter-*` crate to the `Cargo.toml` of the workspace and of this crate. Run
 //!    `cargo update --workspace` in `tests/fuzz`, which has its own lock file.
 //! 2. Add a [`Row`] to [`TABLE`], or replace the language's `Row::unparsed`. The compiler reports
-//!    each missing field, and a missing crate or query.
+//!    each missing field, and a missing crate or query. Its keywords go in `highlight/vocabulary.rs`.
 //! 3. Write the query in `queries/`. [`Role`](crate::grammar::Role) lists its captures.
 //! 4. Add a sample to `tests/golden/`, and increment [`RULES_VERSION`].
 //! 5. Run `AX_UPDATE_DOCS=1 tools/cargo.sh test -p ax-syntax`. It regenerates
@@ -21,6 +21,7 @@
 //! [`Scanner`] variant. Notebooks have their own list of comment marks, in `libs/git/src/notebook`,
 //! because most kernel languages have no row.
 
+use crate::highlight::vocabulary;
 use crate::identifiers::{IdentifierRules, PLAIN};
 use crate::language_row::NameResolution::{
     ByName, C, Cpp, DeclaredTypes, Go, Java, Python, Rust, Scopes, Script,
@@ -86,6 +87,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Scanner(Scanner::CFamily), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_c::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::C),
             stress_tests: &["«#if A\n»«#endif\n»", "int f() { «(a)(»x«)»; }"],
             frames: &["void f() { …; }", "…", "struct s { … };", "struct s v = { … };", "void f() { if (a) {} … }"],
             special_frames: &[], sigil: '\u{10000}', globals: &[], words: Words::Whole,
@@ -97,6 +99,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/c_sharp.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_c_sharp::LANGUAGE, guard: Guard::None, rewrites: rewrite::C_SHARP,
+            vocabulary: Some(&vocabulary::C_SHARP),
             stress_tests: &["a = «$\"{»x«}\"»;", "a = «$»«\"»«{»x«}»«\"»;"],
             frames: &["class C { var v = …; }", "class C { … }", "class C { void f() { …; } }", "…"],
             special_frames: &[CATCH_IN_METHOD, ASYNC_STATEMENT, FIELD_TYPE],
@@ -109,6 +112,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Scanner(Scanner::CFamily), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_cpp::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::CPP),
             stress_tests: &["auto a = R\"«A»(x)«A»\";", "«a<»x«>» b;"],
             frames: &["void f() { …; }", "…", "struct s { … };", "struct s v = { … };", "void f() { if (a) {} … }"],
             special_frames: &[CATCH, FIELD_TYPE], sigil: '\u{10000}', globals: &[], words: Words::Whole,
@@ -120,6 +124,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/dart.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_dart::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::DART),
             stress_tests: &["var a = «'${»x«}'»;", "«/*»«*/»"],
             frames: &["class C { var v = …; }", "class C { … }", "class C { void f() { …; } }", "…"],
             special_frames: &[CATCH_IN_METHOD], sigil: '$', globals: &[], words: Words::Whole,
@@ -131,6 +136,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/elixir.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_elixir::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::ELIXIR),
             stress_tests: &["«\"#{»x«}\"»", "~«A»(x)", "«if a do\n»«end\n»"],
             frames: &["…"],
             special_frames: &[], sigil: 'µ', globals: &[], words: Words::Partial,
@@ -142,6 +148,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/erlang.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_erlang::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::ERLANG),
             stress_tests: &["f() -> «\"»\nx\n«\"».", "f() -> «fun() -> »x« end»."],
             frames: &["f() -> ….", "…"],
             special_frames: &[], sigil: 'z', globals: &[], words: Words::Whole,
@@ -153,6 +160,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/go.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_go::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::GO),
             stress_tests: &["var a = «func() { »x« }»", "var a = «[]a{»«}»"],
             frames: &[
                 "func f() { … }", "…", "var v …",
@@ -167,6 +175,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/hcl.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_hcl::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::HCL),
             stress_tests: &["a = <<«A»\nx\n«A»\n", "a = «\"${»x«}\"»", "a = «<<A\n${»x«}\nA\n»"],
             frames: &["…", "v = …"],
             special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
@@ -178,6 +187,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/java.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_java::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::JAVA),
             stress_tests: &["«class A {»«}»", "«a<»x«>» b;"],
             frames: &["…", "class C { void f() { …; } }", "class C { Object v = …; }", "class C { … }", "… class C {}"],
             special_frames: &[CATCH, FIELD_TYPE], sigil: '$', globals: &[], words: Words::Whole,
@@ -189,6 +199,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/javascript.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_javascript::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::JAVASCRIPT),
             stress_tests: &["«`${»x«}`»", "«<a>»«</a>»"],
             frames: &["…", "class C { … }", "v = { … }", "… class C {}"],
             special_frames: &[CATCH], sigil: '$', globals: &[], words: Words::Whole,
@@ -200,6 +211,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/kotlin.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_kotlin_ng::LANGUAGE,
+            vocabulary: Some(&vocabulary::KOTLIN),
             guard: Guard::Mask(unfinished_annotations),
             rewrites: rewrite::KOTLIN,
             stress_tests: &["val a = «\"${»x«}\"»", "«/*»«*/»", "val a = 1\n«@a »@a( x", "class A\n@«a»"],
@@ -213,6 +225,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/lua.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_lua::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::LUA),
             stress_tests: &["a = [«=»[x]«=»]", "--[«=»[x]«=»]", "«do »«end »"],
             frames: &["…", "v = …"],
             special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
@@ -230,6 +243,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/php.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_php::LANGUAGE_PHP, guard: Guard::None, rewrites: &[],
+            vocabulary: None,
             stress_tests: &["<?php <<<«A»\nx\n«A»;", "<?php «<<<A\n{$a[»1«]}\nA\n»;"],
             frames: &["<?php …;", "<?php class C { … }", "<?php try {} …"],
             special_frames: &[], sigil: 'µ', globals: PHP_GLOBALS, words: Words::AnyCase,
@@ -241,6 +255,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/proto.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_proto::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::PROTOBUF),
             stress_tests: &["«message A {»«}»"],
             frames: &["…", "message M { … }", "service S { … }"],
             special_frames: &[], sigil: 'z', globals: &[], words: Words::Whole,
@@ -252,6 +267,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/python.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_python::LANGUAGE, guard: Guard::Wrap(checked::<PYTHON>), rewrites: &[],
+            vocabulary: Some(&vocabulary::PYTHON),
             stress_tests: &["«if a:\n→»f('x')", "«f'{»x«}'»"],
             frames: &["…", "…\ndef f(): pass", "try: pass\n…", "v = { … }"],
             special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
@@ -263,6 +279,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/r.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_r::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::R),
             stress_tests: &["r\"«-»(x)«-»\"", "«{a[[»x«]]}»"],
             frames: &["…"],
             special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
@@ -274,6 +291,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/ruby.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_ruby::LANGUAGE, guard: Guard::Wrap(checked::<RUBY>), rewrites: &[],
+            vocabulary: Some(&vocabulary::RUBY),
             stress_tests: &["a = <<«A»\nx\n«A»\n", "f(<<ABCD«,<<A»)", "«\"#{»x«}\"»", "%w«(»«)»"],
             frames: &["…"],
             special_frames: &[], sigil: 'µ', globals: &[], words: Words::Partial,
@@ -285,6 +303,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/rust.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_rust::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::RUST),
             stress_tests: &["let a = r«#»\"x\"«#»;", "«/*»«*/»", "«m!{»«}»"],
             frames: &[
                 "fn f() { … }", "…", "fn f() { …; }",
@@ -299,6 +318,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/scala.scm")), has_file_namespaces: true,
         grammar: Some(GrammarRules {
             parser: tree_sitter_scala::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::SCALA),
             stress_tests: &["«def a =\n→»x", "«s\"${»x«}\"»", "«/*»«*/»", "a «+» b"],
             frames: &["…"],
             special_frames: &[], sigil: '$', globals: &[], words: Words::Whole,
@@ -313,6 +333,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/bash.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_bash::LANGUAGE, guard: Guard::Mask(non_ascii_in_brace_ranges), rewrites: &[],
+            vocabulary: None,
             stress_tests: &["cat <<«A»\nx\n«A»\n", "«cat <<A\n$(»x«)\nA\n»", "«\"${a:-»x«}\"»", "a «@(»«)»"],
             frames: &["…"],
             special_frames: &[], sigil: '$', globals: &[], words: Words::Partial,
@@ -330,6 +351,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/starlark.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_python::LANGUAGE, guard: Guard::Wrap(checked::<PYTHON>), rewrites: &[],
+            vocabulary: Some(&vocabulary::PYTHON),
             stress_tests: &["«if a:\n→»f('x')", "«f'{»x«}'»"],
             frames: &["…", "…\ndef f(): pass", "try: pass\n…", "v = { … }"],
             special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
@@ -341,6 +363,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/swift.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_swift::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::SWIFT),
             stress_tests: &["«#»\"x\"«#»", "«\"\\(»x«)\"»", "«/*»«*/»"],
             frames: &["…"],
             special_frames: &[], sigil: 'µ', globals: &[], words: Words::Whole,
@@ -352,6 +375,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/typescript.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_typescript::LANGUAGE_TSX, guard: Guard::None, rewrites: &[],
+            vocabulary: None,
             stress_tests: &["«`${»x«}`»", "«<a>»«</a>»"],
             frames: &["…", "class C { … }", "v = { … }", "… class C {}"],
             special_frames: &[CATCH, ALIASED_TYPE], sigil: '$', globals: &[], words: Words::Whole,
@@ -363,6 +387,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/typescript.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_typescript::LANGUAGE_TYPESCRIPT, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::TYPESCRIPT),
             stress_tests: &["«`${»x«}`»", "let b: «a<»x«>»"],
             frames: &["…", "class C { … }", "v = { … }", "… class C {}"],
             special_frames: &[CATCH, ALIASED_TYPE], sigil: '$', globals: &[], words: Words::Whole,
@@ -374,6 +399,7 @@ pub(crate) static TABLE: &[Row] = &[
         symbols: Symbols::Query(include_str!("../queries/zig.scm")), has_file_namespaces: false,
         grammar: Some(GrammarRules {
             parser: tree_sitter_zig::LANGUAGE, guard: Guard::None, rewrites: &[],
+            vocabulary: Some(&vocabulary::ZIG),
             stress_tests: &["«const a = struct {»«};»"],
             frames: &["fn f() void { …; }", "fn f() void { … }", "…"],
             special_frames: &[], sigil: 'z', globals: &[], words: Words::Whole,

@@ -48,7 +48,7 @@ pub use c_family::for_each_c_token;
 pub use definition::{Definition, Outline};
 pub use detect::detect;
 pub use extract::outline;
-pub use highlight::{Token, TokenKind, highlight};
+pub use highlight::{SnippetLexer, Token, TokenKind, highlight, write_highlighted};
 pub use identifiers::IdentifierRules;
 pub use kind::Kind;
 pub use language::{
@@ -60,3 +60,4 @@ pub use outline_rows::{OutlineRow, outline_rows};
 pub use structural::{Edit, PatternReading, StructuralPattern};
 pub use subwords::{Subword, starts_subword, subwords};
 pub use syntax_tree::syntax_tree;
+pub use thread_timer::ThreadTimer;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 /// because a lowest-priority thread may get only 1% of a core. Falls back to wall-clock time if the
 /// system does not report per-thread CPU time.
 #[derive(Debug)]
-pub(crate) struct ThreadTimer {
+pub struct ThreadTimer {
     limit: Duration,
     began: Instant,
     /// The thread's CPU time when the timer started.
@@ -15,7 +15,7 @@ pub(crate) struct ThreadTimer {
 
 impl ThreadTimer {
     /// Starts the timer.
-    pub(crate) fn start(limit: Duration) -> Self {
+    pub fn start(limit: Duration) -> Self {
         Self { limit, began: Instant::now(), own: own_time() }
     }
 
@@ -23,6 +23,12 @@ impl ThreadTimer {
     pub(crate) fn is_over(&self) -> bool {
         // Check wall-clock time first: it is never less than CPU time, and needs no system call.
         self.began.elapsed() >= self.limit && self.is_own_over()
+    }
+
+    /// Returns the time until the limit. Call this on the thread that started the timer.
+    pub fn left(&self) -> Duration {
+        let spent = own_time().zip(self.own).map(|(now, then)| now.saturating_sub(then));
+        self.limit.saturating_sub(spent.unwrap_or_else(|| self.began.elapsed()))
     }
 
     fn is_own_over(&self) -> bool {

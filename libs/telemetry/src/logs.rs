@@ -20,7 +20,7 @@ pub enum LogFormat {
 
 /// Parses filter directives. The audit log is always enabled, regardless of the directives.
 pub(crate) fn filter(directives: &str) -> Result<EnvFilter, TelemetryError> {
-    EnvFilter::try_new(with_moved_modules(directives))
+    EnvFilter::try_new(with_moved_modules(&with_quiet_mcp(directives)))
         .and_then(|filter| Ok(filter.add_directive("audit=info".parse()?)))
         .map_err(|error| TelemetryError::Filter {
             filter: directives.to_owned(),
@@ -63,6 +63,13 @@ const RENAMED_TARGETS: &[(&str, &str)] = &[
     ("ax_search::scip", "ax_navigation::scip"),
     ("ax_search::root", "ax_search::search"),
 ];
+
+/// At the level `info`, the MCP library would log three lines for every request.
+fn with_quiet_mcp(directives: &str) -> String {
+    let is_info =
+        directives.split(',').any(|directive| directive.trim().eq_ignore_ascii_case("info"));
+    if is_info { format!("rmcp=warn,{directives}") } else { directives.to_owned() }
+}
 
 /// Repeats each directive for a module that has moved, so that filters such as
 /// `ax_query_node::root=warn` keep working.

@@ -1,38 +1,51 @@
 //! Renders lines of code with syntax highlighting and highlighted matches.
 
-use crate::html::{Text, split};
-use ax_proto::search::{Line, Span};
-use ax_syntax::{Budget, Token, TokenKind};
-use maud::{Markup, html};
-use std::{
-    borrow::Cow,
-    ops::Range,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use crate::result_sources::Source;
+use ax_model::push_escaped_html;
+use ax_proto::search::{FileMatch, Line, Span};
+use ax_search::excerpt;
+use ax_syntax::{Budget, ThreadTimer, Token, write_highlighted};
+use maud::{Markup, PreEscaped};
+use std::time::Duration;
 
 /// Maximum size of a text that gets syntax highlighting.
 pub(super) const MAX_BYTES: usize = 512 << 10;
 
-/// The syntax highlighter for one page. Code that is rendered after its deadline stays plain.
-pub(super) struct Colours {
-    until: Instant,
-    /// The file that the snippets come from, if it was parsed.
-    file: Option<Arc<ParsedFile>>,
-}
+/// The parser for one page. Its budget is CPU time, so that the colours do not depend on the machine's load. Code
+/// that is rendered after the budget is spent stays plain. Use it on the thread that created it.
+pub(super) struct Colours(ThreadTimer);
 
 impl Colours {
     pub(super) fn for_results() -> Self {
-        Self { until: Instant::now() + Duration::from_millis(100), file: None }
+        Self(ThreadTimer::start(Duration::from_millis(100)))
     }
 
     pub(super) fn for_file() -> Self {
-        Self { until: Instant::now() + Duration::from_millis(300), file: None }
+        Self(ThreadTimer::start(Duration::from_millis(300)))
     }
 
-    /// Returns a highlighter with the same deadline for the snippets of `file`.
-    pub(super) fn within(&self, file: Option<Arc<ParsedFile>>) -> Self {
-        Self { until: self.until, file }
+    /// Renders consecutive lines of a search result, each shortened to about `max_bytes`. The colours come from the
+    /// parsed `source`, or else from the comments and strings in the index, or else from parsing the lines.
+    pub(super) fn render_run(
+        &self,
+        (file, source): (&FileMatch, Option<&Source>),
+        run: &[&Line],
+        max_bytes: usize,
+    ) -> Vec<Markup> {
+        let short: Vec<Line> = run.iter().map(|line| excerpt::shortened(line, max_bytes)).collect();
+        let render = |tokens: &[Token], starts: Vec<usize>| {
+            short
+                .iter()
+                .zip(starts)
+                .map(|(short, at)| line(&short.text, &short.ranges, tokens, at))
+                .collect()
+        };
+        if let Some((tokens, starts)) = source.and_then(|source| source.locate(&short)) {
+            return render(tokens, starts);
+        }
+        let (tokens, starts) = excerpt::highlight(file, run, max_bytes)
+            .unwrap_or_else(|| self.tokenise_lines(&file.language, &short));
+        render(&tokens, starts)
     }
 
     /// Returns the tokens for consecutive lines, and each line's offset in the tokenised text.
@@ -40,25 +53,15 @@ impl Colours {
         &self,
         language: &str,
         lines: &[Line],
-    ) -> (Cow<'_, [Token]>, Vec<usize>) {
-        if let Some(file) = &self.file {
-            let starts: Option<Vec<usize>> = lines.iter().map(|line| file.offset(line)).collect();
-            if let Some(starts) = starts {
-                return (Cow::Borrowed(file.tokens.as_slice()), starts);
-            }
-        }
+    ) -> (Vec<Token>, Vec<usize>) {
         let texts: Vec<&str> = lines.iter().map(|line| line.text.as_str()).collect();
         let (tokens, start) = self.tokenise_snippet(language, &texts.join("\n"));
-        let starts = offsets(&texts, start).collect();
-        (Cow::Owned(tokens), starts)
+        (tokens, offsets(&texts, start).collect())
     }
 
     /// Tokenises a whole file.
     pub(super) fn tokenise_file(&self, language: &str, text: &str) -> Vec<Token> {
-        let budget = Budget {
-            max_bytes: MAX_BYTES,
-            timeout: self.until.saturating_duration_since(Instant::now()),
-        };
+        let budget = Budget { max_bytes: MAX_BYTES, timeout: self.0.left() };
         let language = ax_syntax::find_language(language);
         language
             .map(|language| ax_syntax::highlight(language, text.as_bytes(), &budget))
@@ -84,74 +87,38 @@ impl Colours {
 /// Renders a line that begins at byte `at` of the text that `tokens` describe. Each match is a
 /// single `<mark>` element without syntax highlighting.
 pub(super) fn line(text: &str, marks: &[Span], tokens: &[Token], at: usize) -> Markup {
-    let marks = marks.iter().map(|mark| (mark.start as usize..mark.end as usize, ()));
-    html! {
-        code {
-            @for (Range { start, end }, mark) in split(text, marks) {
-                @if mark.is_some() {
-                    mark { (Text(&text[start..end])) }
-                } @else {
-                    (coloured(&text[start..end], tokens, at + start))
-                }
-            }
-            @if text.is_empty() { "\n" } // otherwise copying the text drops the empty line
-        }
+    let mut html = String::new();
+    write_line(&mut html, text, marks, tokens, at);
+    PreEscaped(html)
+}
+
+/// Like [`line`], but appends to `html`. Marks that overlap or split a character are corrected.
+pub(super) fn write_line(
+    html: &mut String,
+    text: &str,
+    marks: &[Span],
+    tokens: &[Token],
+    at: usize,
+) {
+    html.push_str("<code>");
+    let mut written = 0;
+    for mark in marks {
+        let start = text.floor_char_boundary(mark.start as usize).max(written);
+        let end = text.ceil_char_boundary(mark.end as usize).max(start);
+        write_highlighted(html, &text[written..start], tokens, at + written, push_escaped_html);
+        html.push_str("<mark>");
+        push_escaped_html(html, &text[start..end]);
+        html.push_str("</mark>");
+        written = end;
     }
+    write_highlighted(html, &text[written..], tokens, at + written, push_escaped_html);
+    // Without the line feed, copying the text drops an empty line.
+    html.push_str(if text.is_empty() { "\n</code>" } else { "</code>" });
 }
 
 /// Returns the byte offset of each line in a text whose first line begins at `start`.
 pub(super) fn offsets(lines: &[&str], start: usize) -> impl Iterator<Item = usize> {
     lines.iter().scan(start, |next, line| Some(std::mem::replace(next, *next + line.len() + 1)))
-}
-
-fn coloured(text: &str, tokens: &[Token], at: usize) -> Markup {
-    let tokens = tokens[tokens.partition_point(|(range, _)| range.end <= at)..]
-        .iter()
-        .take_while(|(range, _)| range.start < at + text.len())
-        .map(|(range, kind)| (range.start.saturating_sub(at)..range.end.saturating_sub(at), *kind));
-    html! {
-        @for (part, kind) in split(text, tokens) {
-            @match kind {
-                Some(kind) => span class=(css_class(kind)) { (Text(&text[part])) },
-                None => (Text(&text[part])),
-            }
-        }
-    }
-}
-
-fn css_class(kind: TokenKind) -> &'static str {
-    match kind {
-        TokenKind::Comment => "c",
-        TokenKind::String => "s",
-        TokenKind::Keyword => "k",
-        TokenKind::Constant => "v",
-        TokenKind::Type => "t",
-        TokenKind::Function => "f",
-    }
-}
-
-/// The text of a file and its tokens.
-pub(crate) struct ParsedFile {
-    text: String,
-    line_starts: Vec<usize>,
-    pub(super) tokens: Vec<Token>,
-}
-
-impl ParsedFile {
-    pub(super) fn new(text: String, tokens: Vec<Token>) -> Self {
-        let starts = text.match_indices('\n').map(|(at, _)| at + 1);
-        let line_starts = std::iter::once(0).chain(starts).collect();
-        Self { text, line_starts, tokens }
-    }
-
-    /// Returns the offset in the file at which `line` begins. A truncated line has `…` at its ends.
-    pub(super) fn offset(&self, line: &Line) -> Option<usize> {
-        let start = *self.line_starts.get((line.number as usize).checked_sub(1)?)?;
-        let whole = self.text[start..].split('\n').next()?;
-        let part = line.text.trim_start_matches('…');
-        let at = start + whole.find(part.trim_end_matches('…'))?;
-        at.checked_sub(line.text.len() - part.len())
-    }
 }
 
 #[cfg(test)]
@@ -161,7 +128,7 @@ mod tests {
     #[test]
     fn line_from_block_comment_is_highlighted_around_its_match() {
         let text = " * if <é> fails";
-        let colours = Colours { until: Instant::now() + Duration::from_secs(60), file: None };
+        let colours = Colours(ThreadTimer::start(Duration::from_secs(60)));
         let (tokens, at) = colours.tokenise_snippet("C", text);
         let html = line(text, &[Span { start: 7, end: 8 }], &tokens, at);
         let expected = r#"<code><span class="c"> * if &lt;</span><mark>é</mark><span class="c">&gt; fails</span></code>"#;

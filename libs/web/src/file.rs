@@ -1,11 +1,11 @@
 //! The file page: numbered lines with the matches of `q`, the directory tree and the outline.
 
 use crate::{
-    Visit,
-    code::{self, Colours},
+    Visit, code,
     code_host::find_site,
     history::blame,
     html::{Name, quantity},
+    parsed_file::ParsedFile,
     preview,
     search::matches_in,
     tree::{self, Tree},
@@ -23,12 +23,13 @@ use ax_search::{
         index_state::{IndexState, describe_stale},
     },
 };
-use ax_syntax::{Budget, Definition, Kind, OutlineError, Token, outline_rows};
+use ax_syntax::{Definition, Kind, OutlineError, Token, outline_rows};
 use ax_telemetry::blocking;
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Markup, Render, html};
 use std::{
     collections::HashMap,
+    fmt::Write as _,
     time::{Duration, Instant},
 };
 
@@ -223,7 +224,7 @@ impl Shown {
     fn text(&self) -> Markup {
         let version @ Version { file, .. } = &self.version;
         let text = String::from_utf8_lossy(&file.text[..file.text.len().min(MAX_BYTES)]);
-        let tokens = Colours::for_file().tokenise_file(&file.language, &text);
+        let parsed = ParsedFile::of(&file.language, &file.text);
         let mut all_lines = text.split_terminator('\n');
         let lines: Vec<&str> = all_lines.by_ref().take(MAX_LINES).collect();
         let mut rows = (1u64..).zip(&lines).zip(code::offsets(&lines, 0));
@@ -240,7 +241,7 @@ impl Shown {
                             @if let Some(range) = ranges.next_if(|range| range.line == number) {
                                 (blame::entry(version, range))
                             }
-                            (self.row(number, line, &tokens, at))
+                            (Row { number, line, found: self.found.get(&number), tokens: &parsed.tokens, at })
                         }
                     }
                 }
@@ -252,20 +253,30 @@ impl Shown {
             }
         }
     }
+}
 
-    /// Renders one numbered line, which begins at byte `at` of the file.
-    fn row(&self, number: u64, line: &str, tokens: &[Token], at: usize) -> Markup {
-        let found = self.found.get(&number);
-        html! {
-            div class="row" id={ "L" (number) } {
-                a tabindex="-1" href={ "#L" (number) } { (number) }
-                @if line.len() <= MAX_LINE_BYTES {
-                    (code::line(line, found.map_or(&[], |found| &found.ranges), tokens, at))
-                } @else {
-                    (long_line(line, found))
-                }
-            }
+/// One numbered line, which begins at byte `at` of the file.
+struct Row<'a> {
+    number: u64,
+    line: &'a str,
+    found: Option<&'a Line>,
+    tokens: &'a [Token],
+    at: usize,
+}
+
+impl Render for Row<'_> {
+    fn render_to(&self, html: &mut String) {
+        let Self { number, line, found, tokens, at } = *self;
+        let _ = write!(
+            html,
+            r##"<div class="row" id="L{number}"><a tabindex="-1" href="#L{number}">{number}</a>"##
+        );
+        if line.len() <= MAX_LINE_BYTES {
+            code::write_line(html, line, found.map_or(&[], |found| &found.ranges), tokens, at);
+        } else {
+            long_line(line, found).render_to(html);
         }
+        html.push_str("</div>");
     }
 }
 
@@ -281,7 +292,7 @@ fn outline(file: &FoundFile) -> Markup {
         return Markup::default();
     }
     let rows = outline_rows(&all);
-    let line_ends: Vec<_> = (0..file.text.len()).filter(|at| file.text[*at] == b'\n').collect();
+    let line_ends: Vec<_> = memchr::memchr_iter(b'\n', &file.text).collect();
     let line = |start: usize| line_ends.partition_point(|end| *end < start) + 1;
     let left_out = rows.len().saturating_sub(MAX_OUTLINE);
     let items = html! {
@@ -307,9 +318,7 @@ fn outline_panel(items: &Markup) -> Markup {
 }
 
 fn outline_definitions(file: &FoundFile) -> Result<Vec<Definition>, OutlineError> {
-    let budget = Budget { max_bytes: code::MAX_BYTES, timeout: Duration::from_millis(300) };
-    let Some(language) = ax_syntax::find_language(&file.language) else { return Ok(Vec::new()) };
-    Ok(ax_syntax::outline(language, &file.text, &budget)?.unwrap_or_default().definitions)
+    ParsedFile::of(&file.language, &file.text).definitions.clone()
 }
 
 /// Renders the part of a long line around its matches, or its beginning. The note comes first,

@@ -1,9 +1,9 @@
 //! Helpers for the `maud` templates: escaping, highlighted ranges, numbers and URLs.
 //!
 //! `html!` escapes every value that it inserts, so untrusted text cannot become markup. Use
-//! `PreEscaped` only for constants and for the output of our Markdown renderers.
+//! `PreEscaped` only for constants, and for the output of `code` and of our Markdown renderers.
 
-use ax_model::escape_html;
+use ax_model::push_escaped_html;
 use maud::{Markup, Render, html};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use std::{borrow::Cow, fmt::Display, ops::Range};
@@ -17,7 +17,7 @@ pub(super) struct Text<'a>(pub(super) &'a str);
 
 impl Render for Text<'_> {
     fn render_to(&self, buffer: &mut String) {
-        buffer.push_str(&escape_html(self.0));
+        push_escaped_html(buffer, self.0);
     }
 }
 

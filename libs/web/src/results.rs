@@ -1,14 +1,14 @@
 //! The search results page.
 
 use crate::{
-    code::{self, Colours},
+    code::Colours,
     duplicates, export,
     facets::{self, Facets},
     groups,
     html::{Name, Text, address, marked_name, quantity},
     layout::{self, Tab},
-    parsed_files::ParsedFiles,
     result_links::{PAGE, result_url},
+    result_sources::{ResultSources, Source},
     suggestions,
 };
 use ax_engine::FileSearch;
@@ -40,7 +40,7 @@ pub(super) struct Results {
     /// The highest limit that a "Show more" link may request.
     pub(super) most: usize,
     pub(super) context: u32,
-    pub(super) sources: ParsedFiles,
+    pub(super) sources: ResultSources,
     /// Whether the server can read history, which a trend needs.
     pub(super) has_history: bool,
     pub(super) can_ask: bool,
@@ -119,7 +119,6 @@ impl Results {
             None => excerpt::best_runs(found, LINES_PER_FILE, self.context.into()),
         };
         let link = at_first_match(found, &self.typed, &runs);
-        let colours = &colours.within(self.sources.get(found));
         let marks: Vec<_> = found
             .path_ranges
             .iter()
@@ -132,7 +131,7 @@ impl Results {
                     a class="path" data-result href=(link) { (marked_name(&found.path, &marks)) }
                     (tags(found))
                 }
-                (matches(&self.typed, found, &runs, colours))
+                (matches(&self.typed, (found, self.sources.get(found)), &runs, colours))
                 (duplicates::footer(group, &self.typed, self.summary.more))
             }
         }
@@ -145,7 +144,7 @@ const LABELS_PER_FILE: usize = 3;
 /// Renders the snippets of a file in line order, and a link to its remaining matches.
 pub(super) fn matches(
     query: &str,
-    found: &FileMatch,
+    file @ (found, _): (&FileMatch, Option<&Source>),
     runs: &[Vec<&Line>],
     colours: &Colours,
 ) -> Markup {
@@ -153,7 +152,7 @@ pub(super) fn matches(
     let mut in_order: Vec<&Vec<&Line>> = runs.iter().collect();
     in_order.sort_by_key(|run| run.first().map(|line| line.number));
     html! {
-        @for run in in_order { (snippet(run, &found.language, &link, colours)) }
+        @for run in in_order { (snippet(run, file, &link, colours)) }
         @if left > 0 && !runs.is_empty() {
             a class="rest" href=(at_first_match(found, query, runs)) {
                 (quantity(left, "more line", "more lines")) " in this file"
@@ -163,15 +162,18 @@ pub(super) fn matches(
 }
 
 /// Renders consecutive lines. Each line number links to that line of the file at `link`.
-fn snippet(run: &[&Line], language: &str, link: &str, colours: &Colours) -> Markup {
-    let run: Vec<Line> = run.iter().map(|line| excerpt::shortened(line, LINE_BYTES)).collect();
-    let (tokens, starts) = colours.tokenise_lines(language, &run);
+fn snippet(
+    run: &[&Line],
+    file: (&FileMatch, Option<&Source>),
+    link: &str,
+    colours: &Colours,
+) -> Markup {
     html! {
         div class="code" {
-            @for (line, at) in run.iter().zip(starts) {
+            @for (line, code) in run.iter().zip(colours.render_run(file, run, LINE_BYTES)) {
                 div class="row" {
                     a tabindex="-1" href={ (link) "#L" (line.number) } { (line.number) }
-                    (code::line(&line.text, &line.ranges, &tokens, at))
+                    (code)
                 }
             }
         }

@@ -6,8 +6,8 @@ use crate::{
     facets::Facets,
     html::file_address,
     layout,
-    parsed_files::ParsedFiles,
     result_links::PAGE,
+    result_sources::ResultSources,
     results::{self, Results},
     start,
 };
@@ -56,6 +56,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let context = if params.text("context").is_empty() { 1 } else { options.context_lines };
     let context = shape.context.map_or(context, |option| option.value).min(MAX_CONTEXT);
     (options.context_lines, options.max_lines_per_file) = (context, excerpt::CANDIDATE_LINES);
+    options.prose = true;
     let (files, summary) = Searcher::new(&state.root).first_files_to_group(request, limit).await?;
     if let Some(place) = parsed.place.as_ref().filter(|_| params.text("typing").is_empty())
         && let Some(file) = best_matching_file(place, &files)
@@ -69,8 +70,8 @@ pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let shown = (params.number("from", 0)? as usize).min(limit)..limit;
     let typed = visit.query().to_owned();
     let best = group_files(&files).into_iter().map(|group| group.file);
-    let on_page: Vec<&FileMatch> = best.take(shown.end).skip(shown.start).collect();
-    let sources = ParsedFiles::read(&visit, on_page).await;
+    let sources =
+        ResultSources::read(&visit, best.take(shown.end).skip(shown.start).collect()).await;
     let has_history = state.root.has_history();
     let results = Results {
         parsed,
@@ -107,17 +108,21 @@ fn bounds(visit: &Visit, shape: &OutputOptions) -> Result<(usize, usize), CodedE
 
 /// Renders all matches in one file, for a script that expands a result.
 pub(super) async fn lines(visit: Visit) -> Result<Response, CodedError> {
-    let options =
-        SearchOptions { context_lines: 1, max_lines_per_file: MAX_EXPANDED, ..Default::default() };
+    let options = SearchOptions {
+        context_lines: 1,
+        max_lines_per_file: MAX_EXPANDED,
+        prose: true,
+        ..Default::default()
+    };
     let file = matches_in(&visit, visit.params.text("blob"), options).await?;
     let file = file
         .ok_or_else(|| CodedError::new(Code::UnknownFile, "the file has changed; search again"))?;
-    let sources = ParsedFiles::read(&visit, vec![&file]).await;
+    let sources = ResultSources::read(&visit, vec![&file]).await;
     let write = move || {
-        let colours = Colours::for_results().within(sources.get(&file));
+        let colours = Colours::for_results();
         let lines: Vec<_> = file.lines.iter().collect();
         let runs = excerpt::runs(&lines);
-        layout::part(results::matches(visit.query(), &file, &runs, &colours))
+        layout::part(results::matches(visit.query(), (&file, sources.get(&file)), &runs, &colours))
     };
     Ok(blocking(write).await?)
 }

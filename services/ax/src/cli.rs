@@ -60,6 +60,14 @@ pub struct Cli {
     pub command: Command,
 }
 
+/// The arguments of `ax search`, without the other commands.
+#[derive(Debug, Parser)]
+pub struct SearchOnly {
+    /// The arguments.
+    #[command(flatten)]
+    pub args: SearchArgs,
+}
+
 /// The top-level commands.
 #[derive(Debug, Subcommand)]
 pub enum Command {

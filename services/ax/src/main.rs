@@ -16,7 +16,7 @@ use clap::{
     builder::StyledStr,
     error::{ContextKind, ContextValue},
 };
-use cli::{Cli, Command, QueryAction};
+use cli::{Cli, Command, QueryAction, SearchOnly};
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
@@ -88,6 +88,12 @@ fn parsed() -> Cli {
     // commands takes time, so it is done only in that case.
     if arguments.get(1).is_none_or(|first| first.to_string_lossy().starts_with('-')) {
         help::grouped(Cli::command()).get_matches_from(&arguments);
+    }
+    // Describing all commands to clap takes longer than a search. The full parser handles the help and all errors.
+    if arguments.get(1).is_some_and(|name| name == "search")
+        && let Ok(SearchOnly { args }) = SearchOnly::try_parse_from(&arguments[1..])
+    {
+        return Cli { command: Command::Search(args) };
     }
     let reads_history = arguments
         .get(1)

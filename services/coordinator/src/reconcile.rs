@@ -20,9 +20,9 @@ use tokio::time::Instant;
 
 /// Polling interval for the marker, and minimum interval between incremental copies.
 const POLL_EVERY: Duration = Duration::from_secs(1);
-/// Minimum and maximum interval between full comparisons. A comparison needs one list request per
+/// Interval between full comparisons, per thousand repositories. A comparison needs one list request per
 /// thousand versions, so the interval grows with the number of repositories.
-const COMPARE_EVERY: [Duration; 2] = [Duration::from_secs(60), Duration::from_secs(600)];
+const COMPARE_EVERY: Duration = Duration::from_secs(60);
 /// Delay after either store fails. Each store's client has already retried.
 const RETRY_AFTER: Duration = Duration::from_secs(3);
 /// Interval between warnings while a failure persists.
@@ -243,7 +243,7 @@ fn changed_names(before: &Numbers, now: &Numbers) -> Vec<String> {
 /// Returns the interval between full comparisons for this many repositories.
 fn compare_every(num_repositories: usize) -> Duration {
     let thousands = u32::try_from(num_repositories / 1000).unwrap_or(u32::MAX);
-    COMPARE_EVERY[0].saturating_mul(thousands).clamp(COMPARE_EVERY[0], COMPARE_EVERY[1])
+    COMPARE_EVERY.saturating_mul(thousands.max(1))
 }
 
 /// Returns the time before which superseded versions are no longer read.
@@ -307,6 +307,6 @@ mod tests {
     #[test]
     fn thousands_are_compared_less_often() {
         let seconds = |num| compare_every(num).as_secs();
-        assert_eq!([0, 1000, 5000, 1_000_000].map(seconds), [60, 60, 300, 600]);
+        assert_eq!([0, 1000, 5000, 100_000].map(seconds), [60, 60, 300, 6000]);
     }
 }

@@ -159,8 +159,12 @@ impl QueryNode {
         if let Some((view, grace)) = view.clone().zip(config.ingest_grace) {
             background.spawn(ax_search::source_freshness::follow(view, grace).boxed());
         }
-        let gate = Gate::new(&config.access, deps.admin_token.clone(), view.as_ref())
-            .map_err(StartError::Setting)?;
+        let gate = Gate::new(
+            &config.access,
+            deps.admin_token.clone(),
+            view.as_ref().zip(Some(&deps.store)),
+        )
+        .map_err(StartError::Setting)?;
         background.spawn(gate.clone().follow_accounts().boxed());
         let storage = StorageMeter::new(config.data_directory.clone(), deps.store.clone());
         let scip = Arc::new(ScipIndex::new(&deps.store));

@@ -5,14 +5,15 @@ locals {
   # Folders by their patterns. Those of a shard are below its generation and its number.
   folders = merge(
     { for folder in ["archive", "boundary", "manifests", "quarantine", "repairs", "segments"] : folder => "g*/s*/${folder}/" },
-    { for folder in ["blobs", "copies", "eras", "plugins", "probe", "records", "scip", "snapshots"] : folder => "${folder}/" },
+    { for folder in ["accounts", "blobs", "copies", "eras", "plugins", "probe", "records", "scip", "snapshots"] : folder => "${folder}/" },
   )
 
   # `create` is to write names that are not there, `replace` to write over others.
   rights = {
     query = {
+      # Query nodes list the repositories of linked accounts.
       # Plugins and SCIP indexes arrive through the API. Indexers verify the copies in `repairs` before they use them.
-      create  = ["plugins", "repairs", "scip"]
+      create  = ["accounts", "plugins", "repairs", "scip"]
       replace = []
       # A change that was set aside goes from the list once it is replayed.
       delete = ["quarantine", "scip"]
@@ -29,10 +30,10 @@ locals {
       delete  = ["manifests", "probe", "repairs", "segments"]
     }
     coordinator = {
-      # Manifests, segments and SCIP uploads for a restore. A standby region also copies plugins.
-      create  = ["archive", "boundary", "eras", "manifests", "plugins", "probe", "records", "scip", "segments", "snapshots"]
+      # Manifests, segments and SCIP uploads for a restore. A standby region also copies plugins and account lists.
+      create  = ["accounts", "archive", "boundary", "eras", "manifests", "plugins", "probe", "records", "scip", "segments", "snapshots"]
       replace = []
-      delete  = ["archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "quarantine", "records", "repairs", "scip", "segments", "snapshots"]
+      delete  = ["accounts", "archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "quarantine", "records", "repairs", "scip", "segments", "snapshots"]
     }
   }
 }

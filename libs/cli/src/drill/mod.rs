@@ -9,6 +9,8 @@ mod run;
 mod signals;
 #[cfg(test)]
 mod tests;
+pub use load::{page_content, tool_content};
+
 use crate::ServerArgs;
 use ax_client::ApiError;
 use ax_terminal::{options::parse_duration, out::line};

@@ -1,5 +1,5 @@
 //! Backs up grants, API keys, users and repository sets to the object store, restores them, and
-//! deletes expired records.
+//! deletes expired records and unused account lists.
 //!
 //! Every write is conditional, so all coordinators can run this concurrently without an election.
 
@@ -97,7 +97,14 @@ impl Keeper {
         }
         self.delete(keys).await?;
         self.delete(sessions).await?;
-        self.delete(changes).await
+        self.delete(changes).await?;
+        let in_use = {
+            let records = self.watch.read();
+            let lists = records.accounts.values().filter_map(|row| super::stored_list(&row.value));
+            records.confirmed_at.map(|_| lists.collect())
+        };
+        let Some(in_use) = in_use else { return Ok(()) };
+        Ok(self.store.sweep_account_lists(&in_use, now_ms - REPLACED_MS).await?)
     }
 
     async fn delete<R: Record>(&self, records: Vec<Arc<Stored<R>>>) -> Result<(), CodedError> {

@@ -9,6 +9,11 @@ pub use watch::{AccessRecords, AccessWatch, Map};
 
 pub use ax_coordination::{Expect, Revision};
 
+/// Returns the hash of an account's repository list, if that list is in the object store.
+pub fn stored_list(account: &ax_proto::access::HostAccount) -> Option<ax_model::ContentHash> {
+    account.stored_list[..].try_into().ok().map(ax_model::ContentHash)
+}
+
 /// Common key prefix, so that a single watch sees all these records in write order.
 const PREFIX: &str = "access/";
 

@@ -220,6 +220,11 @@ fn docs_list_exactly_the_known_keys_and_defaults() {
             |key: &str| key.strip_suffix("_file").is_some_and(|secret| table.contains_key(secret));
         for (key, default) in table.iter().filter(|(key, _)| !is_of_secret(key)) {
             let default = match default {
+                _ if section == "query"
+                    && ["answer_bytes", "result_cache_bytes"].contains(&key.as_str()) =>
+                {
+                    "from the memory limit".to_owned()
+                }
                 Value::Table(free) if free.is_empty() => "{}".to_owned(),
                 default => default.to_string(),
             };

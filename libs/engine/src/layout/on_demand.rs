@@ -2,7 +2,8 @@
 //!
 //! Such a file has holes, which a [`Pager`] fills from the object store. The pager may punch them
 //! again to free disk space. Code that reads a large section must therefore **pin** the range
-//! first, and [`LazyBytes`] enforces that. For a complete file, pinning does nothing.
+//! first, and [`LazyBytes`] enforces that. For a complete file, pinning does nothing, or verifies
+//! the range on its first use.
 
 use crate::{EngineError, Result};
 use ax_model::CodedError;
@@ -32,6 +33,11 @@ pub trait Pager: Debug + Send + Sync {
     /// Starts loading ranges that will be pinned soon, without waiting for them. Returns true if
     /// any of them is not in the file yet.
     fn request(&self, ranges: &mut dyn Iterator<Item = Range<usize>>) -> bool;
+
+    /// Returns false if the file is complete, so that the pager only verifies it and never evicts anything.
+    fn has_holes(&self) -> bool {
+        true
+    }
 }
 
 /// A section whose bytes may have to be loaded before they are read.
@@ -68,7 +74,7 @@ impl LazyBytes {
 
     /// Checks whether reads may have to wait for the object store.
     pub(crate) fn is_on_demand(&self) -> bool {
-        self.paged.is_some()
+        self.paged.as_ref().is_some_and(|paged| paged.pager.has_holes())
     }
 
     /// Returns the bytes in `range`, loading them first if necessary.

@@ -220,7 +220,11 @@ impl DefinitionSearch<'_> {
         let is_done = self.part.segment.symbols.sieve(runs, words, |run, named| {
             let (mut is_seen, mut worth) = (false, None);
             named.each_place(|place| {
-                is_seen |= self.part.mask.as_ref().is_none_or(|it| it.docs.has(place.doc));
+                is_seen |= self
+                    .part
+                    .mask
+                    .as_ref()
+                    .is_none_or(|mask| mask.has(&self.part.segment, place.doc));
                 if self.counts(place.doc)
                     && let Some(worth) = *worth.get_or_insert_with(|| self.worth(named.name))
                 {
@@ -275,7 +279,10 @@ impl DefinitionSearch<'_> {
     /// Checks whether to collect definitions from `doc`. With a mask, every visible document counts
     /// towards [`MAX_PLACES`], because hidden documents can influence which ones are candidates.
     fn counts(&self, doc: u32) -> bool {
-        self.part.mask.as_ref().map_or(self.docs, |mask| &mask.docs).has(doc)
+        self.part
+            .mask
+            .as_ref()
+            .map_or_else(|| self.docs.has(doc), |mask| mask.has(&self.part.segment, doc))
     }
 
     fn push(&self, place: DefinitionLocation, worth: NameScore, found: &mut Found) {

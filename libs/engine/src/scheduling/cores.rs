@@ -16,6 +16,11 @@ use std::{
 
 /// Minimum amount of work that justifies waking a thread.
 const WORTH_A_THREAD: Duration = Duration::from_micros(300);
+/// While short searches use every core, a long search still works for a tenth of the time.
+const MAX_PAUSE_FACTOR: u32 = 9;
+/// A paused search does not check its deadline.
+const MAX_PAUSE: Duration = Duration::from_millis(20);
+const PAUSE_STEP: Duration = Duration::from_micros(500);
 
 /// The cores available to this process.
 pub(crate) static CORES: LazyLock<Cores> =
@@ -51,6 +56,24 @@ impl Cores {
     /// Marks a thread as busy. Never blocks.
     pub(crate) fn take(&self) -> Counted<'_> {
         Counted::new(&self.num_busy)
+    }
+
+    /// Runs a job of a long search on one of its pool's threads. If short searches need that thread's core, it then
+    /// pauses until they have finished, but at most for [`MAX_PAUSE_FACTOR`] times as long as the job took.
+    pub(crate) fn yielding<T>(&self, job: impl FnOnce() -> T) -> T {
+        let began = Instant::now();
+        let done = job();
+        let place = rayon::current_thread_index().unwrap_or(0);
+        let is_needed = || place + self.num_busy.load(Relaxed) >= self.num;
+        if is_needed() {
+            let until = Instant::now() + (began.elapsed() * MAX_PAUSE_FACTOR).min(MAX_PAUSE);
+            while is_needed() && Instant::now() < until {
+                #[allow(clippy::disallowed_methods)]
+                // a condition variable would slow down every short search
+                std::thread::sleep(PAUSE_STEP);
+            }
+        }
+        done
     }
 
     /// Runs the jobs `0..num` and returns their results in order. No job starts after one fails.

@@ -1,5 +1,5 @@
-//! Thread priorities for when there is more work than cores. From highest to lowest: short searches
-//! and builds of new changes, merges, long searches, and background builds.
+//! Thread priorities for when there is more work than cores. From highest to lowest: searches
+//! and builds of new changes, merges, and background builds.
 
 use thread_priority::{ThreadPriority, ThreadPriorityValue};
 
@@ -7,19 +7,9 @@ use thread_priority::{ThreadPriority, ThreadPriorityValue};
 /// competing with a normal thread.
 const REDUCED: u8 = 34;
 
-/// Priority on a scale of 0 to 99, where 49 is normal. On Linux this is nice 15, which gets a
-/// thirtieth of a core when competing with a normal thread. The most expensive searches then slow a
-/// concurrent search by a factor of 1.4, compared with 1.7 at nice 10 (a tenth of a core).
-const LOW: u8 = 8;
-
 /// Lowers the calling thread's priority slightly.
 pub(crate) fn set_reduced() {
     set(crossplatform(REDUCED));
-}
-
-/// Lowers the calling thread's priority substantially.
-pub(crate) fn set_low() {
-    set(crossplatform(LOW));
 }
 
 fn crossplatform(value: u8) -> ThreadPriority {
@@ -40,7 +30,7 @@ fn set(priority: ThreadPriority) {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use super::{set_low, set_lowest, set_reduced};
+    use super::{set_lowest, set_reduced};
 
     /// Returns the nice value of the calling thread.
     pub(crate) fn niceness() -> i32 {
@@ -53,12 +43,12 @@ pub(crate) mod tests {
 
     #[test]
     #[cfg(target_os = "linux")] // other systems may not have nice values
-    fn there_are_four_priorities() {
+    fn there_are_three_priorities() {
         let after = |set: fn()| {
             let niceness = move || (set(), niceness()).1;
             std::thread::spawn(niceness).join().unwrap()
         };
-        let all = [after(|| {}), after(set_reduced), after(set_low), after(set_lowest)];
-        assert_eq!(all, [niceness(), 5, 15, 19]);
+        let all = [after(|| {}), after(set_reduced), after(set_lowest)];
+        assert_eq!(all, [niceness(), 5, 19]);
     }
 }

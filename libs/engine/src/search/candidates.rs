@@ -1,7 +1,7 @@
 //! Selects the documents in a segment that may match, using only filters and trigrams.
 
 use super::{
-    compile::{Condition, Plan, PlanNode, RepoAtom, TextAtom},
+    compile::{Condition, Plan, PlanNode, TextAtom},
     finder::FinderCache,
     properties,
 };
@@ -15,7 +15,7 @@ use crate::{
     symbols::QualifierChecker,
     util::bit_set::BitSet,
 };
-use ax_query::{Matcher, grams::GramQuery};
+use ax_query::grams::GramQuery;
 use std::ops::Range;
 
 /// Number of symbol runs scanned between deadline checks.
@@ -26,9 +26,6 @@ const DOCS_PER_CHECK: u32 = 256;
 
 /// Number of entries in a pattern's shortest posting list that cost as much as verifying a block.
 const UNITS_PER_BLOCK: u64 = 256;
-
-/// Number of repository names matched between deadline checks.
-const NAMES_PER_CHECK: usize = 64;
 
 /// Memory limit per segment for the candidate sets of all patterns. Once it is reached, the
 /// remaining patterns treat every block as a candidate.
@@ -60,9 +57,9 @@ pub(super) struct SegmentPlan {
     pub(super) texts: Vec<TextCandidates>,
     /// The matches of each symbol pattern, sorted by document and offset.
     pub(super) symbols: Vec<Vec<SymbolHit>>,
-    /// Whether each repository passes, indexed by filter and then by repository number.
-    pub(super) repos: Vec<Vec<bool>>,
-    /// For each branch filter, the live documents on a matching branch.
+    /// For each repository filter, the numbers of the candidates' repositories that pass.
+    pub(super) repos: Vec<BitSet>,
+    /// For each branch filter, the candidates on a matching branch.
     pub(super) branches: Vec<BitSet>,
     /// Whether each language passes, indexed by filter and then by language number.
     pub(super) languages: Vec<Vec<bool>>,
@@ -88,41 +85,14 @@ impl SegmentPlan {
     ) -> Result<(Self, BitSet)> {
         let none = || TextCandidates { units: Some(BitSet::none(0)), paths: None };
         let strings = &part.segment.docs.strings;
-        let matching = |atom: &RepoAtom<'_>| {
-            let mut late = stop.is_due(); // per filter, since there may be a thousand
-            let holds = |(i, name): (usize, &String)| {
-                late = late || (i % NAMES_PER_CHECK == NAMES_PER_CHECK - 1 && stop.is_due());
-                match atom {
-                    _ if late
-                        || part.mask.as_ref().is_some_and(|mask| !mask.repos.has(i as u32)) =>
-                    {
-                        false
-                    }
-                    RepoAtom::Name(matcher) => matcher.is_match(name.as_bytes()),
-                    RepoAtom::Fact(filter) => filter.holds(&part.repositories.repo_metadata(name)),
-                }
-            };
-            strings.repos.iter().enumerate().map(holds).collect::<Vec<_>>()
-        };
-        let on_branch = |matcher: &&Matcher| {
-            if stop.is_due() {
-                return BitSet::none(part.segment.docs.num());
-            }
-            if matcher.is_head() {
-                return filtered(&part.live, part.repositories.on_head(&part.segment)).docs;
-            }
-            let holds = |name: &str| matcher.is_match(name.as_bytes());
-            let matching = part.repositories.on_matching_branch(&part.segment.docs, holds);
-            filtered(&part.live, matching).docs
-        };
         let language = |wanted: &String| {
             strings.languages.iter().map(|known| languages::counts_as(known, wanted)).collect()
         };
         let this = Self {
             texts: plan.texts.iter().map(|_| none()).collect(),
             symbols: plan.symbols.iter().map(|_| Vec::new()).collect(),
-            repos: plan.repos.iter().map(matching).collect(),
-            branches: plan.branches.iter().map(on_branch).collect(),
+            repos: plan.repos.iter().map(|_| BitSet::none(0)).collect(),
+            branches: plan.branches.iter().map(|_| BitSet::none(0)).collect(),
             languages: plan.languages.iter().map(language).collect(),
             ranking_inputs: RankingInputs::default(),
             steps: Vec::new(),
@@ -175,16 +145,14 @@ impl CandidateSelector<'_> {
             PlanNode::Filter(Condition::Symbol(i)) => self.choose_symbol(*i, within),
             PlanNode::File(i) => self.choose_file(*i, within),
             PlanNode::Filter(Condition::Repo(i)) => {
-                let matching = &self.this.repos[*i];
-                if matching.iter().all(|matches| *matches) {
-                    return Ok(Found { docs: within.clone(), exact: true });
-                }
-                Ok(filtered(within, |doc| matching[docs.repo(doc) as usize]))
+                let docs;
+                (self.this.repos[*i], docs) =
+                    self.part.in_repositories(&self.plan.repos[*i], within, self.stop);
+                Ok(Found { docs, exact: true })
             }
             PlanNode::Filter(Condition::Branch(i)) => {
-                let mut docs = self.this.branches[*i].clone();
-                docs.intersect(within);
-                Ok(Found { docs, exact: true })
+                self.this.branches[*i] = self.part.on_branch(self.plan.branches[*i], within);
+                Ok(Found { docs: self.this.branches[*i].clone(), exact: true })
             }
             PlanNode::Filter(Condition::Language(i)) => {
                 let matching = &self.this.languages[*i];

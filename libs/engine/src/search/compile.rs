@@ -97,8 +97,8 @@ pub(super) struct SymbolAtom {
 
 /// A filter on repositories.
 pub(super) enum RepoAtom<'q> {
-    /// Filters by name.
-    Name(&'q Matcher),
+    /// Filters by name. A matching name satisfies the trigram query.
+    Name(&'q Matcher, GramQuery),
     /// Filters by repository metadata.
     Fact(FactFilter),
 }
@@ -107,7 +107,7 @@ impl RepoAtom<'_> {
     /// Checks whether a repository passes the filter.
     pub(super) fn holds(&self, name: &str, facts: &ax_model::RepositoryFacts) -> bool {
         match self {
-            Self::Name(matcher) => matcher.is_match(name.as_bytes()),
+            Self::Name(matcher, _) => matcher.is_match(name.as_bytes()),
             Self::Fact(filter) => filter.holds(facts),
         }
     }
@@ -164,11 +164,11 @@ impl<'q> Plan<'q> {
         if let PlanNode::And(nodes) = &mut self.root {
             let (taken, members) = (std::mem::take(nodes), std::mem::take(&mut self.members));
             let mut planned: Vec<_> = taken.into_iter().zip(members).collect();
-            planned.sort_by_key(|(node, _)| node.cost_with(estimates));
+            planned.sort_by_key(|(node, _)| node.cost_with(&self.repos, estimates));
             let (sorted, members) = planned.into_iter().unzip();
             (*nodes, self.members) = (sorted, members);
         }
-        self.root.rarest_first(estimates);
+        self.root.rarest_first(&self.repos, estimates);
     }
 
     /// Returns the number of text patterns that every matching file must contain.
@@ -229,7 +229,7 @@ impl<'q> Plan<'q> {
             Expr::And(members) => {
                 let nodes = self.nodes(members, wanted)?;
                 let mut planned: Vec<_> = nodes.into_iter().zip(members).collect();
-                planned.sort_by_key(|(node, _)| node.cost());
+                planned.sort_by_key(|(node, _)| node.cost(&self.repos));
                 let (nodes, members) = planned.into_iter().unzip();
                 self.members = members;
                 PlanNode::And(nodes)
@@ -303,7 +303,8 @@ impl<'q> Plan<'q> {
             }
             Atom::Repo(matcher) => {
                 matcher.compile().map_err(|error| EngineError::refused(&error))?;
-                PlanNode::Filter(Condition::Repo(push(&mut self.repos, RepoAtom::Name(matcher))))
+                let atom = RepoAtom::Name(matcher, plan(matcher.hir(), &GramLimits::default()));
+                PlanNode::Filter(Condition::Repo(push(&mut self.repos, atom)))
             }
             Atom::Branch(matcher) => {
                 matcher.compile().map_err(|error| EngineError::refused(&error))?;
@@ -351,40 +352,42 @@ impl<'q> Plan<'q> {
 }
 
 impl PlanNode {
-    fn rarest_first(&mut self, estimates: &[u64]) {
+    fn rarest_first(&mut self, repos: &[RepoAtom<'_>], estimates: &[u64]) {
         match self {
             Self::And(members) => {
-                members.sort_by_key(|member| member.cost_with(estimates));
-                members.iter_mut().for_each(|member| member.rarest_first(estimates));
+                members.sort_by_key(|member| member.cost_with(repos, estimates));
+                members.iter_mut().for_each(|member| member.rarest_first(repos, estimates));
             }
             Self::Or(members) => {
-                members.iter_mut().for_each(|member| member.rarest_first(estimates));
+                members.iter_mut().for_each(|member| member.rarest_first(repos, estimates));
             }
-            Self::Not(inner) => inner.rarest_first(estimates),
+            Self::Not(inner) => inner.rarest_first(repos, estimates),
             _ => {}
         }
     }
 
-    fn cost_with(&self, estimates: &[u64]) -> (u32, u64) {
+    fn cost_with(&self, repos: &[RepoAtom<'_>], estimates: &[u64]) -> (u32, u64) {
         let estimate = match self {
             Self::Text(i) => estimates[*i],
             _ => 0,
         };
-        (self.cost(), estimate)
+        (self.cost(repos), estimate)
     }
 
-    /// Returns the evaluation order of a condition. Cheap and selective conditions come first.
-    fn cost(&self) -> u32 {
+    /// Returns the evaluation order of a condition. Conditions that an index answers come before those that test
+    /// each remaining document.
+    fn cost(&self, repos: &[RepoAtom<'_>]) -> u32 {
         match self {
-            Self::Filter(Condition::Repo(_) | Condition::Language(_) | Condition::Notebook) => 0,
-            Self::Filter(Condition::Commit(_) | Condition::Branch(_)) => 1,
+            Self::Filter(Condition::Repo(i)) if matches!(repos[*i], RepoAtom::Name(..)) => 0,
+            Self::Filter(Condition::Commit(_)) => 1,
             Self::Filter(Condition::Property(filter)) => properties::cost(filter),
             Self::Text(_) => 2,
-            Self::Filter(Condition::Symbol(_)) => 3,
+            Self::Filter(Condition::Language(_) | Condition::Notebook | Condition::Symbol(_)) => 3,
             Self::And(_) => 4,
             Self::Or(_) => 5,
             Self::File(_) => 6,
-            Self::Not(_) => 7,
+            Self::Filter(Condition::Repo(_) | Condition::Branch(_)) => 7,
+            Self::Not(_) => 8,
         }
     }
 }

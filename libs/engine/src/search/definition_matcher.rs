@@ -89,7 +89,7 @@ impl Matchable for Definition<'_> {
                     }
             }
             Condition::Repo(i) => match plan.repos[*i] {
-                RepoAtom::Name(matcher) => matcher.is_match(repo().as_bytes()),
+                RepoAtom::Name(matcher, _) => matcher.is_match(repo().as_bytes()),
                 RepoAtom::Fact(filter) => filter.holds(&part.repositories.repo_metadata(repo())),
             },
             Condition::Branch(i) if plan.branches[*i].is_head() => {

@@ -124,6 +124,9 @@ impl Search<'_> {
         }
         let lines = snippets.show(document, best.as_ref().unwrap_or(all), self.options);
         let mut file = self.file(&candidate, document, lines, num_lines, path_ranges)?;
+        if let Some(shown) = &snippets.shown {
+            file.prose = super::prose::in_lines(document, shown)?;
+        }
         if self.options.explain || self.options.signals {
             file.signals = ranking.signals(segment, doc, inputs)?;
             file.signals.extend(added);
@@ -157,6 +160,7 @@ impl Search<'_> {
             committed_at_ms: record.committed_at_ms,
             path_ranges: path_ranges.to_vec(),
             signals: Vec::new(),
+            prose: None,
             labels: document
                 .segment
                 .findings

@@ -3,15 +3,18 @@
 //!
 //! In the quick lane, each search has its own thread and can borrow [idle cores](crate::scheduling::cores). A
 //! few slow searches could starve all the others, so a search stays there for at most [`QUICK`]. It
-//! then continues in the long lane, which has its own pool of low-priority threads. One search at a
+//! then continues in the long lane, which has its own pool of threads. One search at a
 //! time uses the whole pool, and yields after [`SLICE`] if another is waiting. Waiting searches are
 //! served in FIFO order. A search that runs alone is not slowed down.
+//!
+//! The pool's threads pause between jobs while short searches need the cores. They keep the normal priority, because
+//! a lower one would also put them behind every other program on the host.
 //!
 //! Giving slow searches fewer threads would not work, because a scan that cannot use an index needs
 //! every core. Nor would a single pool with smaller jobs, because the pool's queues are not fair
 //! between searches, however small the jobs are.
 
-use crate::{Stop, scheduling::priority::set_low};
+use crate::Stop;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use std::{
     collections::VecDeque,
@@ -89,8 +92,7 @@ impl LongLane {
     fn pool(&self) -> Option<&ThreadPool> {
         let build = || {
             let name = |i| format!("ax-long-{i}");
-            let pool = ThreadPoolBuilder::new().thread_name(name).start_handler(|_| set_low());
-            let pool = pool.build();
+            let pool = ThreadPoolBuilder::new().thread_name(name).build();
             pool.inspect_err(
                 |error| tracing::warn!(%error, "failed to start the thread pool for long searches"),
             )
@@ -148,6 +150,14 @@ mod tests {
         });
         assert_eq!(order.try_iter().collect::<Vec<_>>(), [0, 1, 2]);
         assert!(lane.queue().tickets.is_empty());
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn long_search_keeps_the_priority_of_the_process() {
+        use crate::scheduling::priority::tests::niceness;
+        let lane = LongLane::default();
+        assert_eq!(lane.enter(&Stop::never(), 1).unwrap().run(niceness), niceness());
     }
 
     #[test]

@@ -7,7 +7,7 @@
 //! 4. Verify their text in parallel, best first, until there are enough matches.
 //!
 //! Every stage checks the deadline frequently: once per pattern during compilation, and as
-//! described in [`stop_poller`] while matching. Slow searches run at lower priority; see [`lanes`].
+//! described in [`stop_poller`] while matching. Slow searches take turns; see [`lanes`].
 
 mod best_lines;
 #[cfg(target_arch = "x86_64")]
@@ -15,6 +15,7 @@ mod bit_streams;
 mod candidates;
 mod collect;
 mod compile;
+mod copies;
 pub(crate) mod definition_matcher;
 mod document;
 mod evaluator;
@@ -27,12 +28,15 @@ mod interruptible_regex;
 mod lanes;
 mod loading;
 mod order;
+mod outcome;
 mod page;
 pub(crate) mod path_filter;
 mod pike_vm;
 mod properties;
+mod prose;
 mod question;
 mod queue;
+pub(crate) mod repository_filters;
 mod required_bytes;
 mod scratch;
 mod snippets;
@@ -42,8 +46,7 @@ pub(crate) mod validate;
 mod verify;
 
 use crate::{
-    ExplainedSegment, Explanation, GroupBy, GroupCount, Result, SearchOptions, SearchOutcome,
-    Snapshot, Stop,
+    Result, SearchOptions, SearchOutcome, Snapshot, Stop,
     rank::Ranking,
     scheduling::{
         activity::SEARCHES,
@@ -61,7 +64,7 @@ use queue::{Candidate, Queue, Scored};
 use rayon::prelude::*;
 use scratch::{Scratch, Tally};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeSet,
     sync::{
         Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, AtomicUsize, Ordering},
@@ -72,9 +75,6 @@ use std::{
 /// Number of documents verified in the first round. It doubles each round, up to `MAX_ROUND`.
 const FIRST_ROUND: usize = 64;
 const MAX_ROUND: usize = 4096;
-/// Maximum number of tags and fields to return, keeping the most frequent. A limit is needed
-/// because every file may have unique labels.
-const MAX_LABELS: usize = 10_000;
 /// Minimum number of hits that get second-phase ranking in a masked snapshot.
 const LEAST_MASKED_HITS: usize = 32;
 /// Text patterns are only sorted by rarity if there are at most this many, because each needs a
@@ -261,7 +261,7 @@ impl<'a> Search<'a> {
         } else if limit >= rest.len() {
             round = rest.len(); // every candidate is needed, so there is no need to sort yet
         }
-        let mut turn = None;
+        let (mut turn, mut copies) = (None, self.options.skip_copies.then(copies::Copies::default));
         let is_page = self.options.sort == Sort::Relevance
             && !self.options.count_only
             && self.plan.question.is_none();
@@ -272,10 +272,14 @@ impl<'a> Search<'a> {
         let is_over = |hits: &[Hit], num_lines| is_enough(hits.len(), num_lines) || self.is_full();
         while rest.len() > 0 && !is_over(&hits, num_lines) && !self.is_stopped() {
             let (candidates, wanted) = (rest.take(round), limit.saturating_add(1).max(least));
-            let results = match is_page && hits.len() + candidates.len() > wanted {
+            let originals =
+                copies.as_mut().map(|copies| copies.skip_known(self.snapshot, candidates));
+            let candidates = originals.as_deref().unwrap_or(candidates);
+            let mut results = match is_page && hits.len() + candidates.len() > wanted {
                 true => self.best_of_round(candidates, (&hits, wanted), &mut turn)?,
                 false => self.round(candidates, &mut turn)?,
             };
+            copies.iter_mut().for_each(|copies| copies.remove_new(self.snapshot, &mut results));
             hits.reserve(results.iter().map(|done| done.hits.len()).sum());
             for done in results {
                 tally.add(&done.tally);
@@ -292,7 +296,11 @@ impl<'a> Search<'a> {
         if !self.options.count_only {
             hits.sort_by(Hit::order); // the order does not matter for counts
         }
-        Ok(self.outcome(hits, tally))
+        let outcome = self.outcome(hits, tally);
+        Ok(SearchOutcome {
+            more: outcome.more || copies.is_some_and(|copies| copies.has_skipped),
+            ..outcome
+        })
     }
 
     /// Verifies one round of candidates, moving to the long lane if necessary.
@@ -338,7 +346,7 @@ impl<'a> Search<'a> {
         };
         if let Some(long) = turn {
             let jobs = (0..candidates.len().div_ceil(DOCS_PER_JOB)).into_par_iter();
-            return long.run(|| jobs.map(|i| job(i, DOCS_PER_JOB)).collect());
+            return long.run(|| jobs.map(|i| CORES.yielding(|| job(i, DOCS_PER_JOB))).collect());
         }
         let job_size = candidates.len().div_ceil(LEAST_JOBS).clamp(2, DOCS_PER_JOB);
         CORES.share(candidates.len().div_ceil(job_size), |i| job(i, job_size))
@@ -372,70 +380,6 @@ impl<'a> Search<'a> {
         done.tally = scratch.take_tally();
         idle().push(scratch);
         Ok(done)
-    }
-
-    fn outcome(&self, mut hits: Vec<Hit>, tally: Tally) -> SearchOutcome {
-        let mut more = hits.len() > self.options.limit || self.is_full();
-        hits.truncate(self.options.limit);
-        more |= hit::cut(&mut hits, self.options.max_lines);
-        // The amount read depends on hidden documents, so a masked search must not report it.
-        let tally = if self.snapshot.is_masked() { Tally::default() } else { tally };
-        let mut groups = self.options.group_by.map_or_else(Vec::new, |by| self.groups(by, &hits));
-        if matches!(self.options.group_by, Some(GroupBy::Label)) && groups.len() > MAX_LABELS {
-            groups.sort_by_key(|group| std::cmp::Reverse(group.num_files));
-            groups.truncate(MAX_LABELS);
-            more = true;
-        }
-        SearchOutcome {
-            groups,
-            num_files: hits.len() as u64,
-            num_lines: hits.iter().map(|hit| hit.num_lines).sum(),
-            files: hit::into_file_hits(hits),
-            more,
-            timed_out: self.stopped.load(Ordering::Relaxed),
-            unparsed: std::mem::take(
-                &mut self.unparsed.lock().unwrap_or_else(PoisonError::into_inner),
-            ),
-            num_candidates: tally.num_candidates,
-            num_bytes_verified: tally.num_bytes,
-            explanation: self.options.explain.then(|| Box::new(self.explanation())),
-        }
-    }
-
-    fn explanation(&self) -> Explanation {
-        let segments = self.snapshot.parts.iter().zip(&self.parts);
-        let segments = segments.filter(|(part, _)| part.mask.is_none());
-        let segment = |(part, plan): (&LiveSegment, &SegmentPlan)| ExplainedSegment {
-            id: part.segment.id().0,
-            live_docs: part.live.count(),
-            steps: plan.steps.clone(),
-        };
-        Explanation { patterns: self.plan.patterns(), segments: segments.map(segment).collect() }
-    }
-
-    /// Counts the matching files and lines in each group.
-    fn groups(&self, by: GroupBy, hits: &[Hit]) -> Vec<GroupCount> {
-        let mut groups: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
-        for hit in hits {
-            let segment = &self.snapshot.parts[hit.candidate.part as usize].segment;
-            let (docs, doc) = (&segment.docs, hit.candidate.doc);
-            let mut count = |name| {
-                let (num_files, num_lines) = groups.entry(name).or_default();
-                *num_files += 1;
-                *num_lines += hit.num_lines;
-            };
-            match by {
-                GroupBy::Repo => count(docs.strings.repos[docs.repo(doc) as usize].as_str()),
-                GroupBy::Language => count(docs.strings.language(docs.language(doc))),
-                GroupBy::Label => segment.findings.labels(doc).into_iter().for_each(count),
-            }
-        }
-        let count = |(name, (num_files, num_lines)): (&str, _)| GroupCount {
-            name: name.to_owned(),
-            num_files,
-            num_lines,
-        };
-        groups.into_iter().map(count).collect()
     }
 
     /// Checks whether the results exceed the memory limit.

@@ -16,12 +16,22 @@ struct Line {
     number: u64,
 }
 
+/// The place of a result line in its document.
+pub(super) struct ShownLine {
+    pub(super) number: u32,
+    pub(super) range: Range<usize>,
+    /// False if the line was truncated or is not UTF-8, so that its offsets differ from the document's.
+    pub(super) is_verbatim: bool,
+}
+
 /// A snippet builder that is reused between documents.
 #[derive(Default)]
 pub(super) struct Snippets {
     lines: LinesWriter,
     /// Match ranges for the next line to be added, relative to the start of that line.
     ranges: Vec<[u32; 2]>,
+    /// The lines of the latest document, if the search needs its prose.
+    pub(super) shown: Option<Vec<ShownLine>>,
 }
 
 impl Snippets {
@@ -33,6 +43,7 @@ impl Snippets {
         options: &SearchOptions,
     ) -> Lines {
         let numbers = LineNumbers::new(document);
+        self.shown = options.prose.then(Vec::new);
         #[cfg(target_arch = "x86_64")]
         if let Some(avx2) = pulp::x86::V3::try_new() {
             return avx2.vectorize(
@@ -126,6 +137,14 @@ impl Snippets {
     #[inline(always)]
     fn add(&mut self, text: &[u8], line: &Line, max_bytes: usize) {
         let bytes = &text[line.range.clone()];
+        if let Some(shown) = &mut self.shown {
+            let is_verbatim = bytes.len() <= max_bytes && str::from_utf8(bytes).is_ok();
+            shown.push(ShownLine {
+                number: line.number as u32,
+                range: line.range.clone(),
+                is_verbatim,
+            });
+        }
         // Check a fixed length that covers most lines, which avoids branches.
         let with_more = text[line.range.start..].first_chunk::<128>();
         let is_ascii = with_more.is_some_and(|it| {

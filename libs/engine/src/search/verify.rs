@@ -193,7 +193,7 @@ impl Matchable for Document<'_, '_> {
                 }
                 !hits.is_empty()
             }
-            Condition::Repo(i) => self.plan.repos[*i][docs.repo(doc) as usize],
+            Condition::Repo(i) => self.plan.repos[*i].has(docs.repo(doc)),
             Condition::Branch(i) => self.plan.branches[*i].has(doc),
             Condition::Language(i) => self.plan.languages[*i][docs.language(doc) as usize],
             Condition::Notebook => docs.is_notebook(doc),

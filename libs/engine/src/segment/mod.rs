@@ -6,6 +6,7 @@ pub(crate) mod docs;
 pub(crate) mod findings;
 pub(crate) mod keys;
 pub(crate) mod repositories;
+mod repository_table;
 pub(crate) mod syntax_ranges;
 
 use crate::{
@@ -72,6 +73,7 @@ pub struct Segment {
     /// The indexes of the keys that delete a repository.
     pub(crate) deletions: Vec<u32>,
     pub(crate) repositories: Vec<RepositoryInfo>,
+    table: repository_table::RepositoryTable,
     pub(crate) symbols: Symbols,
     pub(crate) marks: SyntaxRanges,
     pub(crate) findings: Findings,
@@ -116,6 +118,7 @@ impl Segment {
             dead: read_dead(&sections)?,
             deletions: keys.deletions(),
             repositories: repositories::read(&sections)?,
+            table: Default::default(),
             symbols: Symbols::open(&sections)?,
             docs_without_symbols: Default::default(),
             marks: SyntaxRanges::open(&sections, docs.num())?,

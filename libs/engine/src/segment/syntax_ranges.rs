@@ -143,6 +143,11 @@ pub(crate) struct DocSyntaxRanges {
 }
 
 impl DocSyntaxRanges {
+    /// Returns the ranges of comments and strings, in ascending order.
+    pub(crate) fn prose(&self) -> &[Range<u32>] {
+        &self.prose
+    }
+
     /// Returns each definition's range from its name to its end, sorted by start.
     pub(crate) fn extents(&self) -> &[Range<u32>] {
         &self.extents

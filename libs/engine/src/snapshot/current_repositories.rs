@@ -155,9 +155,11 @@ fn by_branch_key<'a, T: Copy + 'a>(
     docs: &'a Docs,
     holds: impl Fn(BranchKey) -> T + 'a,
 ) -> impl FnMut(u32) -> T + 'a {
-    let mut known = FxHashMap::default();
+    let (mut known, mut last) = (FxHashMap::default(), None);
     move |doc| {
         let key = BranchKey::of(docs, doc);
-        *known.entry(key).or_insert_with(|| holds(key))
+        // Neighbouring documents nearly always have the same key.
+        last.take_if(|(last, _)| *last != key);
+        last.get_or_insert_with(|| (key, *known.entry(key).or_insert_with(|| holds(key)))).1
     }
 }

@@ -27,8 +27,8 @@ use std::sync::{Arc, OnceLock};
 pub struct Snapshot {
     pub(crate) parts: Vec<LiveSegment>,
     repositories: CurrentRepositories,
-    /// Built by the first listing, and shared by all masked views of this snapshot.
-    records_by_name: Arc<OnceLock<Vec<repository_list::RecordPosition>>>,
+    /// Shared by all masked views of this snapshot.
+    records: Arc<repository_list::RecordLists>,
 }
 
 /// A segment and its live documents.
@@ -69,7 +69,7 @@ impl Snapshot {
             let known_facts = Arc::default();
             self.parts.push(LiveSegment { segment, live, repositories, known_facts, mask: None });
         }
-        self.records_by_name = Arc::default();
+        self.records = Arc::default();
         // Sharing the records any earlier would make each segment copy them.
         for part in &mut self.parts {
             part.repositories = self.repositories.clone();

@@ -130,6 +130,10 @@ pub struct SearchOptions {
     pub signals: bool,
     /// Bypass each segment's symbol lookup cache: do not read from it or write to it.
     pub no_cache: bool,
+    /// Whether to find the comments and strings in the result lines.
+    pub prose: bool,
+    /// Whether to return only one of the files that have the same name and content.
+    pub skip_copies: bool,
     /// Maximum number of shards that this process searches for one request. It sets the length of the
     /// queue for slow searches.
     pub num_shards: usize,
@@ -163,6 +167,8 @@ impl Default for SearchOptions {
             explain: false,
             signals: false,
             no_cache: false,
+            prose: false,
+            skip_copies: false,
             num_shards: 1,
         }
     }
@@ -294,6 +300,8 @@ pub struct FileHit {
     pub signals: Vec<Signal>,
     /// The labels added by analysers, sorted.
     pub labels: Vec<String>,
+    /// The comments and strings in `lines`, if they were requested and the file has been parsed.
+    pub prose: Option<ax_proto::search::Prose>,
 }
 
 impl FileHit {

@@ -63,6 +63,16 @@ impl BitSet {
         }
     }
 
+    /// Adds the elements of `other` that are in `range`. Both sets have the same length.
+    pub(crate) fn insert_from(&mut self, other: &Self, range: Range<u32>) {
+        let (mut from, end) = (range.start, range.end.min(self.len));
+        while from < end {
+            let (place, num) = (from as usize / 64, (64 - from % 64).min(end - from));
+            self.words[place] |= other.words[place] & (u64::MAX >> (64 - num) << (from % 64));
+            from += num;
+        }
+    }
+
     /// Removes `number`.
     pub(crate) fn remove(&mut self, number: u32) {
         if number < self.len {
@@ -193,6 +203,13 @@ mod tests {
             prop_assert_eq!(&set, &bits(numbers));
             prop_assert_eq!(set.to_vec(), set.iter().collect::<Vec<_>>());
             prop_assert_eq!(set.first_in(from..from + len), (from..from + len).find(|it| set.has(*it)));
+        }
+
+        #[test]
+        fn range_of_another_set_is_added(numbers in btree_set(0u32..200, 0..150), from in 0u32..220, len in 0u32..150) {
+            let mut part = BitSet::none(200);
+            part.insert_from(&bits(numbers.clone()), from..from + len);
+            prop_assert_eq!(part, bits(numbers.range(from..from + len).copied()));
         }
 
         #[test]

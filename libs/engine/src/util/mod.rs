@@ -4,4 +4,5 @@ pub(crate) mod bit_set;
 pub(crate) mod leb128;
 pub(crate) mod memo_cache;
 pub(crate) mod mmap;
+pub(crate) mod name_trigrams;
 pub(crate) mod prefetch;

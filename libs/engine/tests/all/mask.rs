@@ -2,6 +2,7 @@
 //! `services/query-node/tests/all/permissions`.
 
 use crate::common::{build, doc, key, lines, search_with};
+use ax_access::Readable;
 use ax_engine::{SearchOptions, Segment, Snapshot, Stop};
 use std::{
     path::Path,
@@ -20,7 +21,8 @@ fn snapshots(folder: &Path, seen: &str, hidden: &[String]) -> [Snapshot; 2] {
         builder.put(&key("seen", "a.txt"), vec![doc(seen, &["main"])]).unwrap();
     });
     let whole = Snapshot::new(vec![Segment::open(&built.path).unwrap()]).unwrap();
-    let masked = whole.masked(|part| part.mask(|name| name == "seen").map(Arc::new)).unwrap();
+    let masked = whole
+        .masked(|part| Arc::new(part.mask(&Readable::everything().narrowed(["seen"].into_iter()))));
     [whole, masked]
 }
 
@@ -87,9 +89,9 @@ fn a_narrow_mask_answers_as_an_index_of_its_own_however_often_it_is_asked() {
             }
         });
         let whole = Snapshot::new(vec![Segment::open(&built.path).unwrap()]).unwrap();
-        whole
-            .masked(|part| part.mask(|name| ["r007", "r090"].contains(&name)).map(Arc::new))
-            .unwrap()
+        whole.masked(|part| {
+            Arc::new(part.mask(&Readable::everything().narrowed(["r007", "r090"].into_iter())))
+        })
     };
     let (among_others, alone) = (masked("all", (0..120).collect()), masked("own", vec![7, 90]));
     let queries = [

@@ -2,6 +2,7 @@
 //! read without a pin changes the results.
 
 use crate::common::{build, doc, key};
+use ax_access::Readable;
 use ax_engine::{
     Origin, Pager, PlaceQuery, ReferenceQuery, Result, SearchOptions, Segment, Snapshot, Stop,
     SymbolQuery,
@@ -163,7 +164,9 @@ fn partial_file_gives_the_same_results_and_leaks_no_pins() {
     assert!((num_kept as usize) < pager.segment.len() / PAGE_BYTES / 2, "most is read on demand");
     assert_eq!(read_everything(&partial), read_everything(&whole));
     let masked = |snapshot: &Snapshot| {
-        snapshot.masked(|segment| segment.mask(|repo| repo == "seen").map(Arc::new)).unwrap()
+        snapshot.masked(|segment| {
+            Arc::new(segment.mask(&Readable::everything().narrowed(["seen"].into_iter())))
+        })
     };
     assert_eq!(read_everything(&masked(&partial)), read_everything(&masked(&whole)));
     assert_eq!(pager.num_pins(), num_kept);

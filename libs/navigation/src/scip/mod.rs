@@ -23,8 +23,6 @@ use tokio::{
     time::Instant,
 };
 
-/// Maximum size of the cached parts in memory.
-const CACHE_BYTES: u64 = 256 << 20;
 /// Maximum number of uploads that a node converts at a time.
 const UPLOADS_AT_ONCE: usize = 2;
 /// How long a damaged upload is ignored. It is then read again, because a restore may have repaired
@@ -57,7 +55,11 @@ impl ScipIndex {
             catalogue: ArcSwap::default(),
             refreshing: Mutex::default(),
             // A low estimate of the number of items keeps the cache's shards large enough for a part.
-            parts: Cache::with_weighter(64, CACHE_BYTES, PartWeighter),
+            parts: Cache::with_weighter(
+                64,
+                ax_common::MemoryUse::ScipParts.num_bytes(),
+                PartWeighter,
+            ),
             damaged: parking_lot::Mutex::default(),
             upload_turns: Semaphore::new(UPLOADS_AT_ONCE),
         }

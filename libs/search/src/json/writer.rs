@@ -368,6 +368,7 @@ mod tests {
                     shard: 2,
                     commit: if num_bytes % 4 == 0 { "4f1c".into() } else { String::new() },
                     packed_lines: None,
+                    prose: None,
                     signals: Vec::new(),
                 }
             },

@@ -63,6 +63,7 @@ fn file_match(hit: FileHit, shard: u32) -> pb::FileMatch {
         shard,
         commit: String::new(),
         history: None,
+        prose: hit.prose,
         committed_at_ms: hit.committed_at_ms,
         signals: hit.signals.into_iter().map(explain::signal).collect(),
     }

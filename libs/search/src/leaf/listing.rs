@@ -5,7 +5,7 @@ use crate::{
     branch_filters::{branch_filters, matches_branch},
     branch_notices::BranchNotices,
 };
-use ax_engine::{EngineError, SkippedDoc, Snapshot};
+use ax_engine::{EngineError, SkippedDoc, Snapshot, WantedRepositories};
 use ax_model::{RepoName, RepositoryInfo};
 use ax_proto::search::{ListRequest, ListResponse, Repository};
 use ax_query::Query;
@@ -55,23 +55,36 @@ pub(super) fn repositories(
             convert::repository(info)
         }
     };
-    let mut found = named_or_all(snapshot, request)
+    let mut found = candidates(snapshot, request, query)
         .skip_while(|info| info.name.as_str() <= request.after.as_str())
         .filter(is_wanted);
     let repositories = found.by_ref().take(limit).map(record).collect();
     ListResponse { repositories, more: found.next().is_some(), ..Default::default() }
 }
 
-/// Returns the repositories that `request` names or, if it names none, all from its `after` onwards.
-fn named_or_all<'a>(
+/// Returns the repositories that a listing has to examine, sorted by name.
+fn candidates<'a>(
     snapshot: &'a Snapshot,
     request: &'a ListRequest,
+    query: Option<&Query>,
 ) -> Box<dyn Iterator<Item = &'a RepositoryInfo> + 'a> {
     let names = if request.repo.is_empty() {
         &request.names[..]
     } else {
         std::slice::from_ref(&request.repo)
     };
+    // The notices also mention branches of the repositories that the query does not select.
+    if let Some(query) =
+        query.filter(|_| names.is_empty() && request.branch_notices_query.is_empty())
+    {
+        if let Some(wanted) = WantedRepositories::of(query) {
+            return Box::new(snapshot.repositories_like(&wanted));
+        }
+        if request.selecting_query.is_empty() {
+            let only_default = branch_filters(query).iter().all(|filter| filter.is_head());
+            return Box::new(snapshot.repositories_with_unindexed(only_default));
+        }
+    }
     if names.is_empty() {
         return Box::new(snapshot.repositories_from(&request.after));
     }
@@ -187,8 +200,9 @@ mod tests {
             ))
             .unwrap();
         // The masked view builds the list that the other listings share.
-        let masked =
-            new.masked(|segment| segment.mask(|name| name == "shop").map(Arc::new)).unwrap();
+        let masked = new.masked(|segment| {
+            segment.mask(&ax_access::Readable::everything().narrowed(["shop"].into_iter())).into()
+        });
         assert_eq!(list(&masked, all()), "shop");
         let selecting = |query: &str| ListRequest { selecting_query: query.into(), ..all() };
         let notices = |query: &str| ListRequest { branch_notices_query: query.into(), ..all() };

@@ -3,14 +3,12 @@
 
 use crate::readable_cache::{self, ReadableCache};
 use ax_access::{Digest, Readable};
+use ax_common::MemoryUse;
 use ax_engine::{EngineError, Mask, Segment, Snapshot};
 use ax_model::{CodedError, SegmentId};
 use ax_proto::search::{self as pb, ShardAnswer};
 use quick_cache::{Weighter, sync::Cache};
-use std::sync::Arc;
-
-/// Maximum size of all cached masks. A mask has one bit per document in its segment.
-const MAX_MASK_BYTES: u64 = 256 << 20;
+use std::{convert::Infallible, sync::Arc};
 
 /// Shard number, segment id and digest of the readable set.
 type Key = (u32, SegmentId, Digest);
@@ -33,7 +31,7 @@ impl Masks {
     pub fn new() -> Self {
         Self {
             sets: readable_cache::new(),
-            masks: Cache::with_weighter(4096, MAX_MASK_BYTES, ByMask),
+            masks: Cache::with_weighter(4096, MemoryUse::Masks.num_bytes(), ByMask),
         }
     }
 
@@ -58,18 +56,27 @@ impl Masks {
         work: impl FnOnce(&Snapshot) -> Result<T, EngineError>,
     ) -> Result<(T, Option<ShardAnswer>), EngineError> {
         let Some(digest) = readable.digest() else { return Ok((work(snapshot)?, None)) };
-        let masked = snapshot.masked(|segment: &Segment| {
-            let key = (segment.shard().0, segment.id(), digest);
-            self.masks
-                .get_or_insert_with(&key, || segment.mask(|name| readable.has(name)).map(Arc::new))
-        })?;
-        let (num_unparsed, unparsed_bytes) = masked.unparsed_in_masks();
-        let of_set = ShardAnswer {
-            readable: digest.to_vec().into(),
-            num_unparsed,
-            unparsed_bytes,
-            ..Default::default()
-        };
-        Ok((work(&masked)?, Some(of_set)))
+        let masked = snapshot.masked(|segment| self.mask(segment, readable, digest));
+        Ok((work(&masked)?, self.answer(snapshot, readable)))
+    }
+
+    /// Returns the response metadata that depends on the set, or `None` if access is unrestricted.
+    pub fn answer(&self, snapshot: &Snapshot, readable: &Readable) -> Option<ShardAnswer> {
+        let digest = readable.digest()?;
+        let mut answer = ShardAnswer { readable: digest.to_vec().into(), ..Default::default() };
+        for segment in snapshot.segments() {
+            let (num_files, num_bytes) = self.mask(segment, readable, digest).unparsed;
+            answer.num_unparsed += num_files;
+            answer.unparsed_bytes += num_bytes;
+        }
+        Some(answer)
+    }
+
+    fn mask(&self, segment: &Segment, readable: &Readable, digest: Digest) -> Arc<Mask> {
+        let key = (segment.shard().0, segment.id(), digest);
+        let Ok(mask) = self
+            .masks
+            .get_or_insert_with(&key, || Ok::<_, Infallible>(segment.mask(readable).into()));
+        mask
     }
 }

@@ -20,7 +20,9 @@ use crate::{
 };
 use async_trait::async_trait;
 use ax_access::Readable;
-use ax_engine::{EngineError, GroupBy, LongSearchCallback, SearchOptions, Snapshot, Stop};
+use ax_engine::{
+    EngineError, GroupBy, LongSearchCallback, SearchOptions, Snapshot, Stop, WantedRepositories,
+};
 use ax_model::{Code, CodedError, DocKey, Offset, RepoName, ShardId};
 use ax_proto::search::{
     FileRequest, FileResponse, FileScope, LeafRequest, ListRequest, ListResponse, NavigateResponse,
@@ -128,6 +130,11 @@ impl Leaf {
         let (shard, position) = (ShardId(request.shard), Offset(request.min_position));
         for attempt in 0.. {
             let view = self.shards.view_at(shard, position, deadline).await?;
+            if lacks_repositories(&view, &query, &request, readable) {
+                let mut reply = convert::reply(Default::default(), shard, false);
+                reply.summary.answer = self.masks.answer(view.snapshot(), readable);
+                return Ok(self.with_origin(reply, &view, false));
+            }
             let ranking = self.ranking.active();
             let cache_entry =
                 self.results.as_deref().filter(|_| !wanted.no_cache && request.scope.is_none());
@@ -197,6 +204,10 @@ impl Leaf {
         match error {
             EngineError::Corrupt { .. } => {
                 tracing::warn!(%shard, %error, "a segment is corrupt; reopening the shard");
+                self.shards.close_damaged(view);
+                true
+            }
+            EngineError::NotLoaded(_) if view.has_damaged_file() => {
                 self.shards.close_damaged(view);
                 true
             }
@@ -348,6 +359,23 @@ impl Drop for CancelOnDrop {
     }
 }
 
+/// Checks whether a `repo:` filter rules out the whole shard. The root cannot know that, because a repository
+/// moves to other shards when its spread changes. It also needs the shard's version.
+fn lacks_repositories(
+    view: &ShardView,
+    query: &Query,
+    request: &LeafRequest,
+    readable: &Readable,
+) -> bool {
+    let is_plain = query.shape.history.is_none()
+        && request.scope.is_none()
+        && request.owners.is_none()
+        && !request.options.is_some_and(|options| options.explain);
+    is_plain
+        && WantedRepositories::of(query)
+            .is_some_and(|wanted| !wanted.may_be_in(view.snapshot(), readable))
+}
+
 fn result_key(
     view: &ShardView,
     readable: &Readable,
@@ -385,6 +413,8 @@ fn engine_options(
         explain: wanted.explain,
         signals: wanted.signals,
         no_cache: wanted.no_cache,
+        prose: wanted.prose,
+        skip_copies: wanted.skip_copies,
         max_lines_per_file: match shape.select {
             Select::File => 0,
             _ => some_or(wanted.max_lines_per_file, defaults.max_lines_per_file),

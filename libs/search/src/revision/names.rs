@@ -33,13 +33,15 @@ impl RevisionSearch<'_> {
         let Some(cluster) = self.root.cluster() else { return BTreeSet::new() };
         let short = name.strip_prefix("refs/tags/").or(name.strip_prefix("tags/")).unwrap_or(name);
         let (hashes, rows) = ([name, short].map(ax_model::tag_hash), cluster.progress.rows());
-        let tagged = rows.values().filter(|row| {
-            row.tags.as_ref().is_some_and(|tags| {
-                tags.is_overflowing
-                    || hashes.iter().any(|hash| tags.hashes.binary_search(hash).is_ok())
-            }) && self.root.may_read(&row.name)
-                && query.expr.may_match_repository(&row.name)
-        });
+        let registrations = cluster.registrations.rows();
+        let searched = self.root.searched_registrations(&registrations, query);
+        let tagged =
+            searched.filter_map(|registration| rows.get(&registration.name)).filter(|row| {
+                row.tags.as_ref().is_some_and(|tags| {
+                    tags.is_overflowing
+                        || hashes.iter().any(|hash| tags.hashes.binary_search(hash).is_ok())
+                })
+            });
         tagged.map(|row| row.name.clone()).collect()
     }
 

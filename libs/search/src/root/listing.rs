@@ -132,9 +132,8 @@ impl Root {
         let mut names: Vec<String> = indexed.into_iter().map(|repo| repo.name).collect();
         if let Some(cluster) = self.inner.cluster.as_ref().filter(|_| missing.is_empty()) {
             let rows = cluster.registrations.rows();
-            let registered = rows
-                .values()
-                .filter(|registration| !registration.removed && self.may_read(&registration.name));
+            let registered =
+                self.readable_registrations(&rows, "").filter(|registration| !registration.removed);
             names.extend(registered.map(|registration| registration.name.clone()));
             names.sort();
             names.dedup();

@@ -13,6 +13,7 @@ pub(crate) mod owners;
 mod permission_check;
 mod plugins;
 pub(crate) mod question;
+mod registrations;
 pub(crate) mod request;
 mod search_plugins;
 pub mod sets;
@@ -108,7 +109,7 @@ struct Inner {
     query_log: QueryLog,
     cluster: Option<Arc<ClusterView>>,
     imports: Mutex<PendingImports>,
-
+    registered_names: registrations::RegisteredNames,
     plugins: Option<Plugins>,
     history: Option<Arc<dyn History>>,
     models: Arc<ax_llm::Models>,
@@ -135,7 +136,7 @@ impl Root {
             query_log,
             cluster,
             imports: Mutex::new(PendingImports::new(sharding)),
-
+            registered_names: Default::default(),
             plugins,
             history,
             models,

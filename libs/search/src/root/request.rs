@@ -263,6 +263,8 @@ pub fn resolve_options(
         explain: wanted.explain,
         signals: wanted.signals,
         packed_lines: wanted.packed_lines,
+        prose: wanted.prose,
+        skip_copies: wanted.skip_copies,
     })
 }
 

@@ -163,11 +163,9 @@ impl<'r> Sets<'r> {
             return Vec::new();
         };
         let registrations = view.registrations.rows();
-        let members = registrations.values().filter(|repo| {
-            !repo.removed
-                && matcher.is_match(repo.name.as_bytes())
-                && self.root.may_read(&repo.name)
-        });
+        let readable = self.root.readable_registrations(&registrations, "");
+        let members =
+            readable.filter(|repo| !repo.removed && matcher.is_match(repo.name.as_bytes()));
         members.take(limit).map(|repo| repo.name.clone()).collect()
     }
 }

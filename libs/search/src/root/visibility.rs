@@ -81,7 +81,10 @@ impl Root {
         if self.models().settings.exclude.is_empty() {
             return Ok(root);
         }
-        let (all, _) = root.repository_names().await?;
+        let all = match self.visibility.readable.names() {
+            Some(names) => names.iter().map(|name| name.to_string()).collect(),
+            None => root.repository_names().await?.0,
+        };
         let allowed = all.iter().map(String::as_str).filter(|name| self.models().allows(name));
         root.visibility.readable = self.visibility.readable.narrowed(allowed);
 

@@ -1,18 +1,23 @@
 //! Inspects the cache directory, which has one subdirectory per generation and shard.
 
-use super::{CacheError, Key, error::disk};
+use super::{CacheError, Key, checksums, error::disk};
 use ax_model::{Generation, SegmentId, ShardId};
 use std::{
     fs, io,
     path::{Path, PathBuf},
 };
 
-/// Lists the complete segments with their sizes, and deletes all other files.
+/// Lists the complete segments with their sizes, and deletes all other files except their checksums.
 pub(super) fn scan(root: &Path) -> Result<Vec<(Key, u64)>, CacheError> {
     let mut found = Vec::new();
     for (generation, dir) in numbered(root, 'g')? {
         for (shard, dir) in numbered(&dir, 's')? {
             for file in entries(&dir)? {
+                if file.extension().is_some_and(|it| it == checksums::EXTENSION)
+                    && file.with_extension("seg").exists()
+                {
+                    continue;
+                }
                 let Some(id) = segment_id(&file) else {
                     fs::remove_file(&file).map_err(disk(&file))?; // a download or a partial file
                     continue;

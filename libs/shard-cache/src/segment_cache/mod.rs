@@ -1,6 +1,7 @@
 //! Caches segments on the local disk: whole if they fit, and otherwise in parts. Everything is
 //! verified before use. `on_demand` decides between the two.
 
+mod checksums;
 mod directory;
 mod error;
 mod lru;
@@ -20,6 +21,7 @@ use ax_store::{
     LocalSegmentSources, ShardStore, StoreError, local_folder, matches_entry, may_have_frame_table,
 };
 use ax_telemetry::blocking;
+use checksums::CheckedFile;
 use error::disk;
 use lru::{CacheEntry, to_evict};
 use parking_lot::Mutex;
@@ -85,6 +87,8 @@ pub struct SegmentCache {
     poll: Duration,
     frames: Arc<FrameBudget>,
     fills: Semaphore,
+    /// Checksums are computed for one segment at a time.
+    checksum_turns: Arc<Semaphore>,
     local_sources: LocalSegmentSources,
     state: Mutex<State>,
 }
@@ -114,6 +118,7 @@ impl SegmentCache {
             poll,
             frames: Arc::new(FrameBudget::new()),
             fills: Semaphore::new((num_cores / 2).clamp(1, MAX_FILLS)),
+            checksum_turns: Arc::new(Semaphore::new(1)),
             local_sources,
             state: Mutex::new(State { cached, limit: u64::MAX, ..State::default() }),
         };
@@ -163,6 +168,9 @@ impl SegmentCache {
             let opening = &mut self.state.lock().opening;
             opening.retain(|other| other.strong_count() > 0);
             opening.push(Arc::downgrade(&pin));
+        }
+        if let Some(open) = self.open_checked(&key, entry).await? {
+            return Ok(open);
         }
         if self.is_intact(&path, entry).await? {
             return self.open_whole(key, entry, false).await;
@@ -215,7 +223,45 @@ impl SegmentCache {
         open.must_be_whole |= must_be_whole;
         let open = Arc::new(open);
         self.note(&open);
+        self.write_checksums(&open);
         Ok(open)
+    }
+
+    /// Opens a file that has checksums, and verifies only its tables. Returns `None` if the file must be verified as
+    /// a whole instead.
+    async fn open_checked(
+        &self,
+        key: &Key,
+        entry: &SegmentEntry,
+    ) -> Result<Option<Arc<OpenSegment>>, CacheError> {
+        let (key, entry, path) = (key.clone(), entry.clone(), self.segment_path(key));
+        let opened = blocking(move || {
+            let file = Arc::new(CheckedFile::open(&path, &entry)?);
+            let segment = Segment::open_on_demand(&path, file.clone()).ok()?;
+            let mut open = OpenSegment::new(segment, key, entry, path);
+            open.checked = Some(file);
+            Some(Arc::new(open))
+        });
+        Ok(opened.await?.inspect(|open| self.note(open)))
+    }
+
+    /// Writes a segment's checksums in the background, for the next start.
+    fn write_checksums(&self, open: &Arc<OpenSegment>) {
+        if open.entry.num_bytes < checksums::MIN_SEGMENT_BYTES {
+            return;
+        }
+        let (turns, open) = (self.checksum_turns.clone(), Arc::downgrade(open));
+        tokio::spawn(async move {
+            let _turn = turns.acquire().await;
+            let Some((path, entry)) =
+                open.upgrade().map(|open| (open.path.clone(), open.entry.clone()))
+            else {
+                return;
+            };
+            if let Ok(Err(error)) = blocking(move || checksums::write(&path, &entry)).await {
+                tracing::debug!(%error, "cannot write a segment's checksums; the next start will verify all of it");
+            }
+        });
     }
 
     /// Checks whether all `entries` have cached files of the right length. Contents are not
@@ -234,6 +280,7 @@ impl SegmentCache {
 
     /// Marks `open` as corrupt, so that the next caller reopens and fully verifies the segment.
     pub fn mark_damaged(&self, open: &Arc<OpenSegment>) {
+        checksums::remove(&open.path);
         open.needs_reopening.fetch_or(open.partial.is_some(), Relaxed);
         if let Some(cached) = self.state.lock().cached.get_mut(&open.key)
             && std::ptr::eq(cached.open.as_ptr(), Arc::as_ptr(open))
@@ -254,6 +301,7 @@ impl SegmentCache {
         let unused = state.cached.iter().filter(|(_, cached)| cached.open.strong_count() == 0);
         for key in unused.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
             let path = self.segment_path(&key);
+            checksums::remove(&path);
             match fs::remove_file(&path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => {
                     return Err(disk(&path)(error));
@@ -301,6 +349,7 @@ impl SegmentCache {
     async fn remove(&self, key: &Key) {
         // Forget the file only once it is gone, so that a purge cannot overlook it.
         let path = self.segment_path(key);
+        checksums::remove(&path);
         match tokio::fs::remove_file(&path).await {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 tracing::warn!(?path, %error, "cannot remove a replaced segment");
@@ -398,6 +447,7 @@ impl SegmentCache {
         });
         for key in to_evict(&uses.collect(), max_bytes) {
             let path = self.segment_path(&key);
+            checksums::remove(&path);
             match fs::remove_file(&path) {
                 Ok(()) => metrics::counter!("ax_query_cache_evictions_total").increment(1),
                 Err(error) => tracing::warn!(?path, %error, "cannot remove a cached segment"),

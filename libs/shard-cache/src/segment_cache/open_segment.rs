@@ -1,6 +1,6 @@
 //! A segment that the cache has opened.
 
-use super::{Key, partial::PartialFile};
+use super::{Key, checksums::CheckedFile, partial::PartialFile};
 use ax_engine::Segment;
 use ax_model::SegmentEntry;
 use ax_store::may_have_frame_table;
@@ -21,6 +21,8 @@ pub struct OpenSegment {
     pub(super) path: PathBuf,
     /// `None` if the whole segment is on the disk.
     pub(super) partial: Option<Arc<PartialFile>>,
+    /// Set if the file is verified in parts, on first use.
+    pub(super) checked: Option<Arc<CheckedFile>>,
     /// Whether the segment is known to be unsuitable for reading on demand.
     pub(super) must_be_whole: bool,
     /// Whether its shard's newest manifest no longer lists the segment.
@@ -39,6 +41,7 @@ impl OpenSegment {
             entry,
             path,
             partial: None,
+            checked: None,
             is_replaced: AtomicBool::new(false),
             is_filling: AtomicBool::new(false),
             needs_reopening: AtomicBool::new(false),
@@ -69,6 +72,11 @@ impl OpenSegment {
     /// complete or damaged, or because it should now be read on demand.
     pub(crate) fn needs_reopening(&self) -> bool {
         self.needs_reopening.load(Relaxed)
+    }
+
+    /// Checks whether a part of the file failed its verification on first use.
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.checked.as_ref().is_some_and(|file| file.is_damaged())
     }
 
     pub(super) fn is_current(&self) -> bool {

@@ -52,6 +52,11 @@ pub(super) struct ReusableParts {
 }
 
 impl ShardView {
+    /// Checks whether a read has found a cached segment to be corrupt. [`super::Shards::close_damaged`] replaces it.
+    pub fn has_damaged_file(&self) -> bool {
+        self.segments().iter().any(|open| open.is_damaged())
+    }
+
     /// Builds a view from `opened`, the segments of `head`. `head` is `None` if the shard has never
     /// been written. This call blocks while it computes the live documents.
     pub(super) fn build(

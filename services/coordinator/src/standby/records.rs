@@ -8,15 +8,18 @@ use super::{
 };
 use crate::jobs::Jobs;
 use ax_cluster::{
-    ClusterError, Rows, Table,
+    ClusterError, Record as _, Rows, Table,
+    access::stored_list,
     standby::{CopiedValue, CopyRule, FeedPart, FeedRecord, StandbyFeed},
 };
 use ax_coordination::{Expect, Write, WriteOp};
 use ax_model::{Code, CodedError};
+use ax_proto::access::HostAccount;
 use ax_store::{RecordId, Store};
 use ax_telemetry::blocking;
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
+use prost::Message as _;
 use std::{collections::BTreeSet, sync::Arc};
 
 #[derive(Default)]
@@ -99,9 +102,31 @@ async fn apply(
     if value.is_none() && !confirm_deletion(primary, &jobs.backups.store, &key).await? {
         return Ok(());
     }
+    if let Some(value) = value.as_ref().filter(|_| key.starts_with(HostAccount::PREFIX)) {
+        copy_account_list(primary, &jobs.backups.store, value).await?;
+    }
     let op = value.map_or(WriteOp::Delete, |value| WriteOp::Put { value, lease: None });
     let write = Write { key, op, expect: Expect::Any, guard: Some(jobs.guard.clone()) };
     jobs.cluster().store().write(write).await.map_err(ClusterError::from)?;
+    Ok(())
+}
+
+/// Copies the list that an account refers to. If the primary has lost it, the account is copied anyway, because its
+/// earlier version may grant more.
+async fn copy_account_list(
+    primary: &Store,
+    own: &Store,
+    account: &Bytes,
+) -> Result<(), CodedError> {
+    let Some(hash) = HostAccount::decode(account.clone()).ok().as_ref().and_then(stored_list)
+    else {
+        return Ok(());
+    };
+    match primary.account_list(hash).await {
+        Ok(Some(list)) => drop(own.put_account_list(list).await?),
+        Err(error) if error.code() != Code::SegmentCorrupt => return Err(error.into()),
+        _ => {}
+    }
     Ok(())
 }
 

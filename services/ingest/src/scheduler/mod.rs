@@ -5,7 +5,7 @@
 //!   less often. The faster of the last two checks is used, because the other may have run on a
 //!   busy machine and must not delay the next push. Checks of all local repositories share 4% of a
 //!   core. Repositories that have been idle for a long time are checked less often. Sharing the
-//!   budget adds at most a minute to the delay. Fetching a remote takes at most half of the time.
+//!   budget adds at most a minute to the delay, per 10,000 repositories. Fetching a remote takes at most half of the time.
 //! - G3 Retry delays double after each failure, up to a limit. They are jittered, so that the
 //!   repositories of a code host do not all retry at once when it recovers.
 //! - G4 Hung remotes do not delay local repositories, because each kind has its own lane. Initial
@@ -14,7 +14,7 @@
 //!   full lane, kicks and reported changes overtake routine checks, such as those after a restart.
 //! - G6 Where the OS reports file changes, a change triggers a check. The OS may miss changes, and
 //!   other processes may write the checkpoint, so each repository also gets a full check every
-//!   minute. With more than 1,000 repositories, the interval grows to at most ten minutes.
+//!   minute. With more than 1,000 repositories, the interval grows, so that their cost stays the same.
 //! - G7 Each code host has one request budget for its connections' listings and fetches. Only polls
 //!   and retries wait for the budget. While a host is paused, none of its steps start.
 //! - G8 Quiet repositories, whose pushes are reported by webhooks or listings, take turns. Their
@@ -40,10 +40,10 @@ const MAX_OVERTAKING: usize = 3;
 const DUTY: u32 = 10;
 /// Checks of all local repositories together may take at most `1 / DUTY_OF_ALL` of the time.
 const DUTY_OF_ALL: u32 = 25;
-/// Maximum delay imposed on a repository by the shared budget.
+/// Maximum delay imposed on a repository by the shared budget, with up to 10,000 repositories.
 const MAX_SHARED_WAIT: Duration = Duration::from_secs(60);
-/// Minimum and maximum interval between full checks of a repository.
-const THOROUGH: [Duration; 2] = [Duration::from_secs(60), Duration::from_secs(600)];
+/// Minimum interval between full checks of a repository.
+const MIN_THOROUGH: Duration = Duration::from_secs(60);
 /// Average interval between full checks, across all repositories.
 const THOROUGH_EACH: Duration = Duration::from_millis(60);
 /// Interval between attempts to claim a repository that another process holds.
@@ -282,7 +282,7 @@ impl Scheduler {
             // A watch reports free claims, so with many remotes this is only a fallback.
             Ended::ClaimedElsewhere if entry.lane == Lane::Remote => {
                 let round = CLAIMING * DUTY_OF_ALL * self.repos.len() as u32;
-                scattered(round.min(MAX_SHARED_WAIT), chance).max(CLAIM_EVERY)
+                scattered(round.min(self.max_shared_wait()), chance).max(CLAIM_EVERY)
             }
             Ended::ClaimedElsewhere => CLAIM_EVERY.max(self.shared_wait(&mut entry, CLAIMING, now)),
             Ended::Failed => {
@@ -320,13 +320,17 @@ impl Scheduler {
         entry.weight = (took / idle).sqrt();
         let others = self.queues[entry.queue()].weight;
         let seconds = (took * idle).sqrt() * others * f64::from(DUTY_OF_ALL);
-        Duration::from_secs_f64(seconds.min(MAX_SHARED_WAIT.as_secs_f64()))
+        Duration::from_secs_f64(seconds.min(self.max_shared_wait().as_secs_f64()))
+    }
+
+    fn max_shared_wait(&self) -> Duration {
+        MAX_SHARED_WAIT.max(self.thorough_every() / 10)
     }
 
     /// Returns the interval between full checks of a repository.
     pub fn thorough_every(&self) -> Duration {
         let num_repos = u32::try_from(self.repos.len()).unwrap_or(u32::MAX);
-        THOROUGH_EACH.saturating_mul(num_repos).clamp(THOROUGH[0], THOROUGH[1])
+        THOROUGH_EACH.saturating_mul(num_repos).max(MIN_THOROUGH)
     }
 
     /// Returns the next due time among the lanes that have room.

@@ -155,9 +155,9 @@ fn a_watched_repository_is_checked_when_it_changes() {
     let watched = Ended::Succeeded(Check { took: at(0), found_changes: false, is_watched: true });
     s.take_due(at(0));
     s.finished("a", watched, at(0), 1.0);
-    assert_eq!(s.next_due(), Some(THOROUGH[0]), "it may have missed something");
+    assert_eq!(s.next_due(), Some(MIN_THOROUGH), "it may have missed something");
     s.set("a", Lane::Local, EVERY, at(5));
-    assert_eq!(s.next_due(), Some(THOROUGH[0]), "nothing new is known of it");
+    assert_eq!(s.next_due(), Some(MIN_THOROUGH), "nothing new is known of it");
     s.changed("a", at(5));
     assert_eq!(s.next_due(), Some(EVERY), "it moves all the time");
     s.changed("a", at(40));

@@ -208,6 +208,8 @@ impl IngestService {
                     }
                 },
                 _ = orphans.tick() => {
+                    // This visits every repository, so its interval grows with their number.
+                    orphans.reset_after(ORPHANS_EVERY.max(self.scheduler.thorough_every() / 20));
                     self.find_orphans().await;
                     self.refresh().await;
                     self.drop_unregistered(); // a cancelled step may have left progress or a watch

@@ -58,7 +58,7 @@ async fn metadata_filters_apply_to_every_kind_of_response() {
     assert_eq!(groups["summary"]["groups"][0]["name"], "old");
     let explained = ask(&node, "search?q=needle+archived:no&explain").await;
     let steps = &explained["summary"]["explanation"][0]["segments"][0]["steps"];
-    assert_eq!((&steps[0]["condition"], &steps[0]["docs"]), (&json!("archived:no"), &json!(1)));
+    assert_eq!((&steps[1]["condition"], &steps[1]["docs"]), (&json!("archived:no"), &json!(1)));
     let symbols = ask(&node, "symbols?q=needle+archived:no").await;
     let repos: Vec<&str> =
         symbols["symbols"].as_array().unwrap().iter().map(|one| text(&one["repo"])).collect();

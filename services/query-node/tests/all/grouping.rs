@@ -97,3 +97,27 @@ async fn page_is_full_even_if_the_best_files_are_all_copies() {
     let rest = get(&node, "/?q=needle&limit=50&from=25").await.text;
     assert_eq!(rest.matches("<article").count(), 6, "{rest}");
 }
+
+#[tokio::test]
+async fn grouped_page_is_full_however_many_copies_there_are() {
+    for num_copies in [10, 2000] {
+        // The short files with many copies rank before the others.
+        let (corpus, long) = (Corpus::new(), "// and more words\n".repeat(20));
+        let copies = (0..6).flat_map(|file| {
+            (0..num_copies)
+                .map(move |copy| (format!("d{copy}/f{file}.txt"), format!("needle {file}\n")))
+        });
+        let others = (0..60)
+            .map(|file| (format!("a/b/c/d/other{file}.txt"), format!("{long}a needle {file}\n")));
+        let files: Vec<_> = copies.chain(others).collect();
+        let files: Vec<_> =
+            files.iter().map(|(path, text)| ("r", path.as_str(), text.as_str())).collect();
+        corpus.write(0, &files).await;
+        let node = corpus.node().await;
+        let grouped = get(&node, "/api/v1/search?q=needle&group").await.json();
+        assert_eq!((files_of(&grouped).len(), &grouped["summary"]["more"]), (50, &json!(true)));
+        let all = get(&node, "/api/v1/search?q=needle&group&limit=100").await.json();
+        assert_eq!(files_of(&all).len(), 66);
+        assert_eq!(get(&node, "/?q=needle").await.text.matches("<article").count(), 25);
+    }
+}

@@ -80,7 +80,8 @@ async fn any_host_but_only_configured_origins_are_accepted() {
 /// Each row has a tool, its arguments, and a part of its answer with `|` for line ends.
 const ANSWERS: &str = r#"
 search_code {"query": "TOTAL", "repo": "shop"} → 2 lines in 1 file; complete=yes|# git.x/acme/shop|src/cart.rs|1: fn total() {|2:     // total
-search_code {"query": "needle"} → 330 lines in 330 files; files 1-20 shown; complete=no; cursor=20:
+search_code {"query": "needle"} → at least 50 lines in 50 files; files 1-20 shown
+search_code {"query": "needle", "count": true} → 330 lines in 330 files; files 1-20 shown; complete=no; cursor=20:
 search_code {"query": " t.tal\\(\\);", "mode": "regex", "repo": null} → # many|use.rs|1: fn f() { total(); }
 search_code {"query": "where is the total of a cart?", "mode": "keyword"} → yes|# git.x/acme/shop|src/cart.rs
 search_code {"query": "total -file:src count:1", "mode": "query"} → 1 line in 1 file; complete=yes|# many (main)

@@ -47,7 +47,7 @@ run "each_role_has_its_own_rights" {
       query = {
         List   = [""]
         Read   = ["/*"]
-        Write  = ["/plugins/*", "/g*/s*/repairs/*", "/scip/*"]
+        Write  = ["/accounts/*", "/plugins/*", "/g*/s*/repairs/*", "/scip/*"]
         Delete = ["/g*/s*/quarantine/*", "/scip/*"]
       }
       ingest = {
@@ -65,9 +65,9 @@ run "each_role_has_its_own_rights" {
       coordinator = {
         List  = [""]
         Read  = ["/*"]
-        Write = ["/g*/s*/archive/*", "/g*/s*/boundary/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*", "/records/*", "/scip/*", "/g*/s*/segments/*", "/snapshots/*"]
+        Write = ["/accounts/*", "/g*/s*/archive/*", "/g*/s*/boundary/*", "/eras/*", "/g*/s*/manifests/*", "/plugins/*", "/probe/*", "/records/*", "/scip/*", "/g*/s*/segments/*", "/snapshots/*"]
         Delete = [
-          "/g*/s*/archive/*", "/blobs/*", "/g*/s*/boundary/*", "/copies/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*",
+          "/accounts/*", "/g*/s*/archive/*", "/blobs/*", "/g*/s*/boundary/*", "/copies/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*",
           "/g*/s*/quarantine/*", "/records/*", "/g*/s*/repairs/*", "/scip/*", "/g*/s*/segments/*", "/snapshots/*",
         ]
       }

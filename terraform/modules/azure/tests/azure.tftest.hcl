@@ -46,16 +46,16 @@ run "each_role_has_its_own_rights" {
         for term in split(" OR ", grant.condition) : regex("blobs:path\\] StringLike '(.*)'$", term)[0]
       ]
       } == {
-      coordinator-write = ["g*/s*/archive/*", "g*/s*/boundary/*", "eras/*", "g*/s*/manifests/*", "probe/*", "records/*", "scip/*", "g*/s*/segments/*", "snapshots/*"]
+      coordinator-write = ["accounts/*", "g*/s*/archive/*", "g*/s*/boundary/*", "eras/*", "g*/s*/manifests/*", "plugins/*", "probe/*", "records/*", "scip/*", "g*/s*/segments/*", "snapshots/*"]
       coordinator-delete = [
-        "g*/s*/archive/*", "blobs/*", "g*/s*/boundary/*", "copies/*", "eras/*", "g*/s*/manifests/*", "probe/*",
+        "accounts/*", "g*/s*/archive/*", "blobs/*", "g*/s*/boundary/*", "copies/*", "eras/*", "g*/s*/manifests/*", "probe/*",
         "g*/s*/quarantine/*", "records/*", "g*/s*/repairs/*", "scip/*", "g*/s*/segments/*", "snapshots/*",
       ]
       indexer-write  = ["g*/s*/manifests/*", "probe/*", "g*/s*/quarantine/*", "records/*", "g*/s*/segments/*"]
       indexer-delete = ["g*/s*/manifests/*", "probe/*", "g*/s*/repairs/*", "g*/s*/segments/*"]
       ingest-write   = ["blobs/*", "copies/*", "probe/*", "records/*"]
       ingest-delete  = ["probe/*"]
-      query-write    = ["plugins/*", "g*/s*/repairs/*", "scip/*"]
+      query-write    = ["accounts/*", "plugins/*", "g*/s*/repairs/*", "scip/*"]
       query-delete   = ["g*/s*/quarantine/*", "scip/*"]
     }
     error_message = "Rights have changed: ${jsonencode(azurerm_role_assignment.change)}"

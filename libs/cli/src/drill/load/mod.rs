@@ -9,6 +9,7 @@ mod tally;
 #[cfg(test)]
 mod tests;
 
+pub use response::{page_content, tool_content};
 pub use tally::Tally;
 
 use ax_client::{ApiError, Client};
@@ -25,6 +26,8 @@ use tokio_util::sync::CancellationToken;
 
 /// The pause between two requests of a lane.
 const PAUSE: Duration = Duration::from_millis(100);
+/// How long a push may take to reach all shards, after the first has published it.
+const PUSH_TIME: Duration = Duration::from_secs(15);
 
 /// The options that select the load.
 #[derive(Debug, Args)]
@@ -154,7 +157,9 @@ impl Load {
 
     async fn has_file_changed(&self) -> bool {
         let is_known = self.tally.borrow().file_changed;
-        let has_changed = is_known || self.subject.has_changed(&self.clients[0]).await;
+        // After the first problem, the verdict is known, so later ones need not wait.
+        let patience = if self.tally.borrow().has_problems() { Duration::ZERO } else { PUSH_TIME };
+        let has_changed = is_known || self.subject.has_changed(&self.clients[0], patience).await;
         self.tally.borrow_mut().file_changed |= has_changed;
         has_changed
     }

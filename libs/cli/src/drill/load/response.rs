@@ -72,7 +72,11 @@ pub async fn fetch(
             let request = api.call_path(Method::Get, &path).header("connection", connection);
             let request = parameters.fold(request, |all, (name, value)| all.query(name, value));
             let text = download(api, request).await?;
-            if let Route::Api(_) = read.route { api_content(&text, subject)? } else { page(text)? }
+            if let Route::Api(_) = read.route {
+                api_content(&text, subject)?
+            } else {
+                page_content(text)?
+            }
         }
         Route::Tool(name) => {
             let request = api.call_path(Method::Post, "/mcp").header("connection", connection);
@@ -111,7 +115,8 @@ async fn call_tool(
     tool_content(&request.send_body(&call).await?.body)
 }
 
-pub(super) fn tool_content(reply: &Value) -> Result<String, Problem> {
+/// Returns the text of a tool's result, unless the call failed or is incomplete.
+pub fn tool_content(reply: &Value) -> Result<String, Problem> {
     let Some(text) = reply["result"]["content"][0]["text"].as_str() else {
         return Err(Problem::Failed(format!("the tool call failed: {:.200}", reply.to_string())));
     };
@@ -125,7 +130,8 @@ pub(super) fn tool_content(reply: &Value) -> Result<String, Problem> {
     }
 }
 
-pub(super) fn page(html: String) -> Result<String, Problem> {
+/// Returns a page, unless it is incomplete.
+pub fn page_content(html: String) -> Result<String, Problem> {
     match html.split_once("<b>Results are incomplete:</b>") {
         Some((_, why)) => Err(Problem::Failed(format!("the page is incomplete:{why:.200}"))),
         None => Ok(html),

@@ -3,6 +3,7 @@
 use ax_api::endpoints::{GET_FILE, GET_OUTLINE, LIST_COMMITS, LIST_REPOSITORIES, SEARCH};
 use ax_client::{ApiError, Client};
 use ax_model::Code;
+use std::time::{Duration, Instant};
 
 /// Number of repositories in which to look for a function.
 const MAX_REPOSITORIES: usize = 20;
@@ -64,12 +65,24 @@ impl Subject {
         Ok(Some(subject))
     }
 
-    /// Checks whether a push has changed the file. Git is asked first, because the index may lag
-    /// behind it, and may also be the cause of a wrong response.
-    pub async fn has_changed(&self, api: &Client) -> bool {
-        if let Some(before) = &self.commit {
-            return self.last_commit(api).await.is_some_and(|now| now != *before);
+    /// Checks whether a push has changed the file. The log decides, because the index may be the cause of a wrong
+    /// response. The log starts at the last indexed commit, which another shard publishes, so a changed file can
+    /// appear before its commit. `patience` limits the wait for that commit.
+    pub async fn has_changed(&self, api: &Client, patience: Duration) -> bool {
+        let Some(before) = &self.commit else { return self.differs_in_index(api).await };
+        let began = Instant::now();
+        loop {
+            if self.last_commit(api).await.is_some_and(|now| now != *before) {
+                return true;
+            }
+            if began.elapsed() >= patience {
+                return false;
+            }
+            tokio::time::sleep(super::PAUSE).await;
         }
+    }
+
+    async fn differs_in_index(&self, api: &Client) -> bool {
         let file = api.call(GET_FILE, []).query("repo", &self.repo).query("path", &self.path);
         match file.send().await {
             Ok(file) => file.blob != self.blob,

@@ -1,5 +1,5 @@
 use super::{
-    response::{Problem, api_content, page, tool_content},
+    response::{Problem, api_content, page_content, tool_content},
     subject::Subject,
 };
 use serde_json::json;
@@ -44,7 +44,7 @@ fn every_kind_of_incomplete_response_is_a_failure() {
     ] {
         assert!(is_failure(api_content(text, &subject())), "{text}");
     }
-    assert!(is_failure(page("<p><b>Results are incomplete:</b> shard 1</p>".to_owned())));
+    assert!(is_failure(page_content("<p><b>Results are incomplete:</b> shard 1</p>".to_owned())));
     for (text, is_error) in
         [("0 lines\nnote: Results may be incomplete: a", false), ("AX-A026: unavailable", true)]
     {

@@ -22,7 +22,7 @@ use std::{
         atomic::{AtomicU64, Ordering},
     },
 };
-use tantivy::{InvertedIndexReader, Term, postings::TermInfo, schema::IndexRecordOption};
+use tantivy::{Term, postings::TermInfo, schema::IndexRecordOption};
 
 /// Minimum posting list length for which a count is cached. Few words are this frequent.
 const WORTH_KEEPING: u32 = 512;
@@ -54,18 +54,6 @@ impl VisibleRuns {
     }
 }
 
-pub(super) fn contiguous_ranges(docs: &BitSet) -> Vec<Range<u32>> {
-    let mut ranges: Vec<Range<u32>> = Vec::new();
-    for doc in docs.iter() {
-        match ranges.last_mut() {
-            Some(last) if last.end == doc => last.end += 1,
-            _ => ranges.push(doc..doc + 1),
-        }
-    }
-    ranges.shrink_to_fit();
-    ranges
-}
-
 impl Segment {
     pub(super) fn blocks_of_range(&self, docs: &Range<u32>) -> Range<u32> {
         self.blocks_of(docs.start).start..self.blocks_of(docs.end - 1).end
@@ -76,7 +64,7 @@ impl Mask {
     /// Returns the number of visible documents that contain `term`.
     pub(super) fn num_with(
         &self,
-        index: &InvertedIndexReader,
+        segment: &Segment,
         term: &Term,
         info: &TermInfo,
     ) -> std::io::Result<u32> {
@@ -84,6 +72,7 @@ impl Mask {
         if let Some(Memoised::Frequency(known)) = self.kept.get(&key) {
             return Ok(known);
         }
+        let index = &segment.words.field(term.field()).index;
         let mut blocks = index.read_block_postings_from_terminfo(info, IndexRecordOption::Basic)?;
         let (num_all, mut num) = (blocks.doc_freq(), 0);
         if self.ranges.len() * DOCS_PER_RANGE < num_all as usize {
@@ -94,7 +83,7 @@ impl Mask {
             return Ok(num);
         }
         while !blocks.docs().is_empty() {
-            num += blocks.docs().iter().filter(|doc| self.docs.has(**doc)).count() as u32;
+            num += blocks.docs().iter().filter(|doc| self.has(segment, **doc)).count() as u32;
             blocks.advance();
         }
         if num_all >= WORTH_KEEPING {
@@ -164,7 +153,7 @@ impl LiveSegment {
             let stored = symbols.run(number)?;
             let (mut run, mut is_seen) = (stored.names(), false);
             while !is_seen && let Some(named) = run.next_name()? {
-                named.each_place(|place| is_seen |= mask.docs.has(place.doc))?;
+                named.each_place(|place| is_seen |= mask.has(&self.segment, place.doc))?;
             }
             if is_seen {
                 seen.insert(number);

@@ -28,10 +28,10 @@ mod lists;
 
 use crate::{
     Result, Segment, Snapshot,
-    segment::docs::flag,
     snapshot::LiveSegment,
     util::{bit_set::BitSet, memo_cache::MemoCache},
 };
+use ax_access::Readable;
 use lists::VisibleRuns;
 use std::{ops::Range, sync::Arc};
 use tantivy::{TantivyError, Term, postings::TermInfo, schema::Field};
@@ -40,80 +40,75 @@ use tantivy::{TantivyError, Term, postings::TermInfo, schema::Field};
 /// stays valid for the lifetime of its segment.
 #[derive(Debug)]
 pub struct Mask {
-    /// Visible documents, including deleted ones.
-    pub(crate) docs: BitSet,
     /// Visible repositories, by index into the segment's repository records.
     pub(crate) records: BitSet,
     /// Visible repositories, by the repository number that documents refer to.
     pub(crate) repos: BitSet,
     pub(crate) num_docs: u64,
-    /// `docs` as ranges. The documents of a repository are contiguous.
+    /// Visible documents, including deleted ones, in ascending order.
     ranges: Vec<Range<u32>>,
     num_blocks: u64,
     runs: VisibleRuns,
     /// Total length of each field over the visible documents, from the stored (rounded) lengths.
     lengths: Vec<(Field, u64)>,
-    unparsed: (u64, u64),
+    /// The number and total size in bytes of the visible files whose symbols have not been extracted yet.
+    pub unparsed: (u64, u64),
     pub(crate) kept: MemoCache,
 }
 
 impl Segment {
-    /// Builds a mask for the repositories that `is_visible` accepts. Reads a few bytes per
-    /// document.
-    pub fn mask(&self, is_visible: impl Fn(&str) -> bool) -> Result<Mask> {
-        let names = &self.docs.strings.repos;
-        let mut repos = BitSet::all(names.len() as u32);
-        repos.retain(|at| is_visible(&names[at as usize]));
-        let mut docs = BitSet::all(self.docs.num());
-        docs.retain(|doc| repos.has(self.docs.repo(doc)));
-        let ranges = lists::contiguous_ranges(&docs);
-        let mut records = BitSet::all(self.repositories.len() as u32);
-        records.retain(|at| is_visible(self.repositories[at as usize].name.as_str()));
-        let length_of = |field| {
-            let lengths = &self.words.field(field).lengths;
-            (field, docs.iter().map(|doc| u64::from(lengths.fieldnorm(doc))).sum())
-        };
+    /// Builds a mask for the `readable` repositories. The cost depends on their number, or on the number of
+    /// repositories in the segment if that is lower, and not on the number of documents.
+    pub fn mask(&self, readable: &Readable) -> Mask {
+        let [repos, records] = self.name_indexes().each_ref().map(|names| {
+            let mut visible = BitSet::none(names.num_names() as u32);
+            readable.for_each_in(names, |number| visible.insert(number));
+            visible
+        });
+        let mut runs: Vec<_> = repos.iter().flat_map(|repo| self.runs_of(repo)).collect();
+        runs.sort_unstable_by_key(|run| run.docs.start);
+        let adjacent = runs.chunk_by(|a, b| a.docs.end == b.docs.start);
+        let ranges: Vec<_> =
+            adjacent.map(|runs| runs[0].docs.start..runs[runs.len() - 1].docs.end).collect();
         let fields = self.words.fields;
-        let lengths = [fields.text, fields.path, fields.symbol].map(length_of);
-        let unparsed =
-            docs.iter().filter(|doc| self.docs.prior_facts(*doc).0 & flag::UNPARSED != 0);
-        Ok(Mask {
-            lengths: lengths.into(),
-            unparsed: unparsed.fold((0, 0), |(num, bytes), doc| {
-                (num + 1, bytes + self.docs.text(doc).len() as u64)
-            }),
-            num_docs: docs.count(),
-            num_blocks: ranges.iter().map(|it| self.blocks_of_range(it).len() as u64).sum(),
+        let length =
+            |(at, field): (usize, Field)| (field, runs.iter().map(|run| run.lengths[at]).sum());
+        let num_docs: u32 = ranges.iter().map(|docs| docs.end - docs.start).sum();
+        Mask {
+            lengths: [fields.text, fields.path, fields.symbol]
+                .into_iter()
+                .enumerate()
+                .map(length)
+                .collect(),
+            unparsed: runs
+                .iter()
+                .fold((0, 0), |(num, bytes), run| (num + run.unparsed.0, bytes + run.unparsed.1)),
+            num_docs: num_docs.into(),
+            num_blocks: ranges.iter().map(|docs| self.blocks_of_range(docs).len() as u64).sum(),
             ranges,
             runs: VisibleRuns::new(self.symbols.num_units()),
-            kept: MemoCache::for_docs(docs.len()),
-            docs,
+            kept: MemoCache::for_docs(num_docs),
             records,
             repos,
-        })
+        }
     }
 }
 
 impl Snapshot {
     /// Returns a copy of this snapshot that hides everything outside the masks. `mask_of` must
     /// return a [`Segment::mask`] for the segment that it is given.
-    pub fn masked(&self, mut mask_of: impl FnMut(&Segment) -> Result<Arc<Mask>>) -> Result<Self> {
+    pub fn masked(&self, mut mask_of: impl FnMut(&Segment) -> Arc<Mask>) -> Self {
         let mut masked = self.clone();
         for part in &mut masked.parts {
-            let mask = mask_of(&part.segment)?;
+            let mask = mask_of(&part.segment);
             if mask.num_docs < part.segment.num_docs() {
-                Arc::make_mut(&mut part.live).intersect(&mask.docs);
+                let mut live = BitSet::none(part.live.len());
+                mask.ranges.iter().for_each(|docs| live.insert_from(&part.live, docs.clone()));
+                part.live = Arc::new(live);
             }
             part.mask = Some(mask);
         }
-        Ok(masked)
-    }
-
-    /// Returns the number and total size in bytes of visible files whose symbols have not been
-    /// extracted yet.
-    pub fn unparsed_in_masks(&self) -> (u64, u64) {
-        let masks = self.parts.iter().filter_map(|part| part.mask.as_ref());
-        masks.fold((0, 0), |(num, bytes), it| (num + it.unparsed.0, bytes + it.unparsed.1))
+        masked
     }
 
     pub(crate) fn is_masked(&self) -> bool {
@@ -122,9 +117,14 @@ impl Snapshot {
 }
 
 impl Mask {
+    /// Checks whether a document of the mask's segment is visible. It may be deleted.
+    pub(crate) fn has(&self, segment: &Segment, doc: u32) -> bool {
+        doc < segment.docs.num() && self.repos.has(segment.docs.repo(doc))
+    }
+
     /// Returns the approximate maximum memory usage of the mask.
     pub fn num_bytes(&self) -> u64 {
-        let bits = [self.docs.len(), self.records.len(), self.repos.len(), self.runs.num_all];
+        let bits = [self.records.len(), self.repos.len(), self.runs.num_all];
         let others = size_of::<Self>() + size_of_val(&self.ranges[..]) + self.kept.max_bytes();
         bits.into_iter().map(|it| u64::from(it / 8)).sum::<u64>() + others as u64
     }
@@ -149,7 +149,9 @@ impl LiveSegment {
         };
         let with_term = match (self.mask.as_deref(), &info) {
             (_, None) => Ok(0),
-            (Some(mask), Some(info)) if mask.num_docs < all => mask.num_with(index, term, info),
+            (Some(mask), Some(info)) if mask.num_docs < all => {
+                mask.num_with(&self.segment, term, info)
+            }
             (_, Some(info)) => Ok(info.doc_freq),
         };
         let with_term = with_term.map_err(TantivyError::from)?.into();

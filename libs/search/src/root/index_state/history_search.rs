@@ -96,7 +96,9 @@ impl IndexState<'_> {
         };
         let (registrations, reports) = (cluster.registrations.rows(), cluster.progress.rows());
         let not_started = HistoryProgress::default();
-        for registration in registrations.values().filter(|registration| !registration.removed) {
+        for registration in
+            self.root.searched_registrations(&registrations, query).filter(|row| !row.removed)
+        {
             let (name, depth) = (&registration.name, HistoryDepth(registration.history_depth));
             let report = if depth == HistoryDepth::OFF { None } else { reports.get(name) };
             let progress = report.and_then(|report| report.notes.as_ref()?.history.as_ref());
@@ -106,10 +108,7 @@ impl IndexState<'_> {
             let is_failing = report.is_some_and(|report| report.failing_since_ms > 0);
             let index =
                 Index { is_failing, depth, version, progress: progress.unwrap_or(&not_started) };
-            if is_wanted(&index)
-                && self.root.may_read(name)
-                && query.expr.may_match_repository(name)
-            {
+            if is_wanted(&index) {
                 visit(name, &index);
             }
         }

@@ -39,7 +39,7 @@ const PATHS: &[Case] = &[
     ("/api/v1/search?q=a&timeout=soon", 400, "AX-Q005", "\"timeout\""),
     ("/api/v1/search?q=a&all=maybe", 400, "AX-Q005", "\"all\""),
     ("/api/v1/search?q=a&wait_for=rubbish", 400, "AX-Q005", "\"wait_for\""),
-    ("/api/v1/search?q=a&wait_for=g1.0:999999999&timeout=200ms", 504, "AX-A007", ""),
+    ("/api/v1/search?q=a&wait_for=g1.0:999999999&timeout=1s", 504, "AX-A007", ""),
     ("/api/v1/search?q=%ff", 400, "AX-Q007", ""),
     ("/api/v1/repos/nothing", 404, "AX-A002", "nothing"),
     ("/api/v1/repos/nothing/skipped", 404, "AX-A002", "nothing"),

@@ -14,8 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 async fn start(host: &Double, kind: &str, sync_seconds: u32) -> (Standalone, String, Api) {
     let access = with_sign_in(&format!(
-        "ca_file = '{}'\nhost_sync_seconds = {sync_seconds}",
-        host.ca_file.display()
+        "ca_file = '{}'\nhost_sync_seconds = {sync_seconds}\nhost_idle_seconds = {}",
+        host.ca_file.display(),
+        3 * sync_seconds
     ));
     let connection = declared(host, "").replace("github", kind);
     let app = format!(
@@ -137,6 +138,65 @@ async fn github_account_reads_the_internal_repositories_of_its_organisations() {
         Account { reads: [0, 3].into(), internal: [1, 3, 4].into(), ..Account::default() };
     let authorities = reqwest::Certificate::from_pem_bundle(&std::fs::read(&host.ca_file).unwrap());
     let github = ax_hosts::AccountHost::new("github", &host.url, authorities.unwrap()).unwrap();
-    let account = github.account(&format!("{TOKEN}-of-ann-0")).await.unwrap();
+    let account = github
+        .account(&format!("{TOKEN}-of-ann-0"), ax_hosts::Reuse { since_ms: 0, epoch: 0 })
+        .await
+        .unwrap();
     assert_eq!(account.repositories, ["0", "1", "3", "4"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn internal_repositories_are_listed_once_for_all_members() {
+    let host = Double::start("github", 12).await;
+    host.state().account = Account { internal: (0..12).collect(), ..Account::default() };
+    let authorities = reqwest::Certificate::from_pem_bundle(&std::fs::read(&host.ca_file).unwrap());
+    let github = ax_hosts::AccountHost::new("github", &host.url, authorities.unwrap()).unwrap();
+    let list = async |epoch| {
+        host.state().account.num_pages = 0;
+        let account = github
+            .account(&format!("{TOKEN}-of-ann-0"), ax_hosts::Reuse { since_ms: 0, epoch })
+            .await;
+        (account.unwrap().repositories.len(), host.state().account.num_pages)
+    };
+    let (num_repositories, num_pages) = list(0).await;
+    assert_eq!(num_repositories, 12);
+    assert_eq!(list(0).await, (12, num_pages - 4), "only the first and the last of six pages");
+    assert_eq!(list(1).await, (12, num_pages), "after a webhook");
+    host.state().account.internal.remove(&5);
+    assert_eq!(list(1).await.0, 11, "a guest has the same first page, but another last page");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn large_account_is_refreshed_before_its_user_returns_and_survives_a_damaged_list() {
+    let host = &Double::start("github", 5).await;
+    let (mut server, _, ann) = start(host, "github", 1).await;
+    host.state().account.num_unindexed = 1000;
+    assert_eq!(link(host, &ann, &ann).await, 303);
+    finds(host, &ann, &[0, 1, 3]).await;
+    let data = server.data().to_owned();
+    let lists = || -> Vec<_> {
+        let files =
+            walkdir::WalkDir::new(&data).into_iter().flatten().map(walkdir::DirEntry::into_path);
+        files
+            .filter(|path| path.parent().is_some_and(|folder| folder.ends_with("accounts")))
+            .collect()
+    };
+    assert_eq!(lists().len(), 1);
+
+    let mut quiet = (usize::MAX, std::time::Instant::now());
+    let is_idle = async || {
+        let num_pages = host.state().account.num_pages;
+        quiet = if num_pages == quiet.0 { quiet } else { (num_pages, std::time::Instant::now()) };
+        ensure!(quiet.1.elapsed().as_secs() >= 4, "{num_pages} pages so far");
+        Ok(())
+    };
+    eventually(WITHIN, "the refreshes stop", is_idle).await.unwrap();
+    host.state().account.reads = [1].into();
+    let first = eventually(WITHIN, "a search succeeds", async || found(&ann).await).await.unwrap();
+    assert_eq!(first, BTreeSet::from([host.name("acme/r1")]), "the old list was used");
+
+    lists().iter().for_each(|list| std::fs::write(list, "damaged").unwrap());
+    server.kill_and_restart().await.unwrap();
+    let ann = server.api().as_person("ann", "").unwrap();
+    finds(host, &ann, &[1]).await;
 }

@@ -14,6 +14,10 @@ pub struct Account {
     pub reads: BTreeSet<usize>,
     /// IDs of GitHub's internal repositories that she reads only as a member of `acme`.
     pub internal: BTreeSet<usize>,
+    /// Number of further repositories that she may read, and that no connection lists.
+    pub num_unindexed: usize,
+    /// Number of requests for pages of repositories.
+    pub num_pages: usize,
     /// The PKCE challenge of the latest authorisation.
     pub challenge: String,
     /// The serial number of the currently valid tokens. Each refresh token works once.
@@ -34,7 +38,12 @@ impl State {
         let is_internal = url.query().is_some_and(|query| query.contains("type=internal"));
         let ids = if is_internal { &self.account.internal } else { &self.account.reads };
         let repos = self.repos.iter().filter(|entry| ids.contains(entry.0));
-        let repos = repos.map(|(id, repo)| (*id, repo.clone())).collect();
+        let num_unindexed = if is_internal { 0 } else { self.account.num_unindexed };
+        let unindexed =
+            (0..num_unindexed).map(|number| (500_000_000 + number, self.repos[&0].clone()));
+        let repos = repos.map(|(id, repo)| (*id, repo.clone())).chain(unindexed).collect();
+        let page_size = 2 + num_unindexed;
+        self.account.num_pages += usize::from(url.path().ends_with("/repos"));
         let name = if self.kind == "gitlab" { "username" } else { "login" };
         Some(match self.account.fails_with {
             Some(status) => reply(status, &[], "{}"),
@@ -48,7 +57,7 @@ impl State {
             None if url.path() == "/api/v3/orgs/guarded/repos" => {
                 reply(403, &[("x-github-sso", "required")], "{}")
             }
-            None => Self { kind: self.kind, repos, page_size: 2, ..Self::default() }.list(url, ""),
+            None => Self { kind: self.kind, repos, page_size, ..Self::default() }.list(url, ""),
         })
     }
 

@@ -2,6 +2,15 @@
 //!
 //! The grammars' own highlight queries are not used: some crates have none, and each query would
 //! have to be compiled before the first file in its language could be shown.
+//!
+//! Search results are highlighted without parsing: see [`SnippetLexer`].
+
+mod html;
+mod snippet;
+pub(crate) mod vocabulary;
+
+pub use html::write_highlighted;
+pub use snippet::SnippetLexer;
 
 use std::ops::Range;
 
