@@ -10,7 +10,7 @@ import argparse
 import os
 import sys
 
-from commands import agents, history, imports, navigation, questions, scale, search, structural
+from commands import agents, clients, history, imports, navigation, questions, scale, search, structural
 from harness.arguments import executable, setting
 from harness.console import BenchmarkError
 from harness.processes import exit_on_signals, run
@@ -18,6 +18,7 @@ from harness.report import Report
 
 COMMANDS = {
     "search": search,
+    "clients": clients,
     "import": imports,
     "scale": scale,
     "history": history,

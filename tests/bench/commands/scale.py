@@ -8,6 +8,8 @@ The corpus consists of Debian source packages, split into git repositories. It i
 The part `standalone` grows one server to a tenth, a third and the full size, and measures it at each size.
 The part `fan-out` grows one cluster in the same way, and measures CPU time per query. It imports with the smallest
 number of shards, and builds the larger numbers with `ax generation start --from-segments`.
+The part `organisation` runs only if you select it. It generates 100,000 small repositories instead of using the corpus,
+and compares the cost of single requests to a cluster at a tenth of that size and at the full size.
 """
 
 import argparse
@@ -17,29 +19,32 @@ from pathlib import Path
 
 from harness import debian
 from harness.arguments import absolute_path, directory, positive_integer
-from harness.console import BenchmarkError
+from harness.console import BenchmarkError, say
 from harness.deployment import Deployment
 from harness.report import Report
 from harness.workspace import default_cache, require_space, temporary_directory
 from scaling import stages
 from scaling.corpus import Corpus, DebianCorpus, LocalCorpus
 from scaling.fan_out import Cluster, Grid
+from scaling.generated import TEAM_SIZE
+from scaling.organisation import Organisation
 from scaling.standalone import Effort, Standalone
 
 DEFAULT_GIGABYTES = 10
 # Estimates of the peak disk usage, per byte of text. A cluster has a store, Kafka's log, and caches of two generations.
 DISK_PER_BYTE = {"corpus": 0.35, "standalone": 3.0, "fan-out": 6.0}
 DISK_PER_REPOSITORY = 50_000
+DISK_PER_GENERATED_REPOSITORY = 150_000
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--only", choices=["corpus", "standalone", "fan-out"], help="run one part")
+    parser.add_argument("--only", choices=["corpus", "standalone", "fan-out", "organisation"], help="run one part")
 
     add = parser.add_argument_group("corpus").add_argument
     add("--source", metavar="DIR", type=directory, nargs="+", action="extend",
         help="split these source trees instead of Debian packages")
-    add("--repositories", metavar="N", type=positive_integer, default=10_000,
-        help="number of repositories (default: %(default)s)")
+    add("--repositories", metavar="N", type=positive_integer,
+        help="number of repositories (default: 10,000, or 100,000 for the organisation)")
     add("--gigabytes", metavar="GB", type=float,
         help=f"amount of text (default: {DEFAULT_GIGABYTES}, or all text of --source)")
     add("--packages", metavar="NAME", nargs="+", default=debian.PACKAGES,
@@ -57,6 +62,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--no-symbols", action="store_true", help="do not extract symbols for fan-out, which shortens its imports")
     add("--rounds", metavar="N", type=positive_integer, default=5,
         help="number of times to run each query (default: %(default)s)")
+    add("--readers", metavar="N", type=positive_integer, default=1000,
+        help="number of readers with different permissions in the organisation (default: %(default)s)")
     add("--pushes", metavar="N", type=positive_integer, default=20,
         help="number of pushes at each size (default: %(default)s)")
     add("--idle-seconds", metavar="N", type=positive_integer, default=60,
@@ -114,8 +121,27 @@ def measure_parts(options: argparse.Namespace, plan: list[stages.Stage], scratch
                 cluster.measure(stage, grid, report)
 
 
+def measure_organisation(options: argparse.Namespace, report: Report) -> None:
+    if options.repositories % (10 * TEAM_SIZE):
+        raise BenchmarkError(f"--repositories must be a multiple of {10 * TEAM_SIZE:,} for the organisation")
+    # Ingest uses half of the watches, and needs two for each repository.
+    if int(Path("/proc/sys/fs/inotify/max_user_watches").read_text()) < (wanted := 5 * options.repositories):
+        report.notes.append(f"ingest has to poll some repositories, because fs.inotify.max_user_watches is below {wanted:,}")
+        say(f"warning: {report.notes[-1]}")
+    with temporary_directory(options.cache) as scratch, Deployment(options.binary, options.env, scratch) as deployment:
+        require_space(scratch, options.repositories * DISK_PER_GENERATED_REPOSITORY, "the organisation")
+        organisation = Organisation(deployment, (options.readers, options.pushes, options.idle_seconds), report)
+        for size in (options.repositories // 10, options.repositories):
+            organisation.measure(size)
+        organisation.add_ratios()
+
+
 def measure(options: argparse.Namespace, report: Report) -> None:
+    options.repositories = options.repositories or (100_000 if options.only == "organisation" else 10_000)
     check_options(options)
+    if options.only == "organisation":
+        measure_organisation(options, report)
+        return
     options.parts = [options.only] if options.only else ["standalone", "fan-out"]
     with temporary_directory(options.cache) as scratch:
         corpus = prepare_corpus(options, scratch)

@@ -135,10 +135,10 @@ class Pusher:
         self.num_files += len(paths)
         bare_git.commit(self.repository, ((path, f"{PUSHED_WORD} {path}\n".encode()) for path in paths))
 
-    def wait_for_commit(self) -> None:
+    def wait_for_commit(self, pause: float = 0.01) -> None:
         # Every push has the same word, so that polling does not trigger the suggestions for an empty result.
         query = f"{PUSHED_WORD} repo:^pushes$"
-        self.deployment.wait_until("the push is found", lambda: self.api.count_files(query) == self.num_files, 0.01)
+        self.deployment.wait_until("the push is found", lambda: self.api.count_files(query) == self.num_files, pause)
 
     def time_push(self) -> float:
         # Random pauses keep the pushes out of step with the server's timers.

@@ -103,8 +103,12 @@ class Daemon:
         return self.process.pid
 
     def cpu_seconds(self) -> float:
-        fields = Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        # This is the ID that clock_getcpuclockid(3) returns on Linux. /proc has a resolution of only 10 ms.
+        return time.clock_gettime(~self.pid << 3 | 2)
+
+    def read_bytes(self) -> int:
+        """Returns the bytes that the process has read from files. Mapped files are not included."""
+        return int(Path(f"/proc/{self.pid}/io").read_text().split()[1])
 
     def anonymous_bytes(self) -> int:
         found = re.search(r"RssAnon:\s+(\d+)", Path(f"/proc/{self.pid}/status").read_text())

@@ -11,10 +11,14 @@ use ax_api::{
     error::FaultBody,
     search::{AnswerBody, FileBody, ShardBody, SummaryBody},
 };
-use ax_cli::query_log::Recorded;
+use ax_cli::{
+    drill::{page_content, tool_content},
+    query_log::Recorded,
+};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use reqwest::header::HeaderMap;
+use reqwest::header::{ACCEPT, HeaderMap};
 use serde::Deserialize;
+use serde_json::json;
 use std::time::{Duration, Instant};
 
 /// How long to wait for a response after the query's own timeout has expired.
@@ -33,6 +37,14 @@ pub struct Query {
     pub text: String,
     /// The URL path and query string.
     path: String,
+    route: Route,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Route {
+    Api,
+    Web,
+    Mcp,
 }
 
 impl Query {
@@ -43,6 +55,11 @@ impl Query {
             RequestMode::Page(limit) => format!("&limit={limit}"),
             RequestMode::All => "&all=true".to_owned(),
             RequestMode::Count => "&count=true".to_owned(),
+            RequestMode::Web => {
+                let path = path(&text, "", load.timeout, load.cache).replacen(SEARCH.path, "/", 1);
+                return Self { text, path, route: Route::Web };
+            }
+            RequestMode::Mcp => return Self { text, path: "/mcp".to_owned(), route: Route::Mcp },
             RequestMode::Symbols => {
                 return Self::navigation("symbols", &[("q", pattern)], text, load);
             }
@@ -64,12 +81,16 @@ impl Query {
             wanted.push_str(&format!("&max_lines={}", class.max_lines));
         }
         let path = path(&text, &wanted, load.timeout, load.cache);
-        Self { text, path }
+        Self { text, path, route: Route::Api }
     }
 
     /// Builds a count-only query that bypasses the result cache.
     pub fn count(text: &str, timeout: Duration) -> Self {
-        Self { text: text.to_owned(), path: path(text, "&count=true", timeout, false) }
+        Self {
+            text: text.to_owned(),
+            path: path(text, "&count=true", timeout, false),
+            route: Route::Api,
+        }
     }
 
     fn navigation(ask: &str, parameters: &[(&str, &str)], text: String, load: &Load) -> Self {
@@ -77,7 +98,7 @@ impl Query {
             format!("{name}={}&", utf8_percent_encode(value, NON_ALPHANUMERIC))
         });
         let (pairs, timeout) = (pairs.collect::<String>(), load.timeout.as_millis().max(1));
-        Self { text, path: format!("/api/v1/{ask}?{pairs}timeout={timeout}ms") }
+        Self { text, path: format!("/api/v1/{ask}?{pairs}timeout={timeout}ms"), route: Route::Api }
     }
 
     /// Builds a query from a query log entry.
@@ -103,7 +124,7 @@ impl Query {
             ms => Duration::from_millis(ms.into()),
         };
         let path = path(&query.query, &wanted, timeout, cache);
-        Self { text: query.query.clone(), path }
+        Self { text: query.query.clone(), path, route: Route::Api }
     }
 }
 
@@ -149,7 +170,20 @@ impl QueryClient {
     /// body, so that parsing does not add to the measured latency.
     async fn body(&self, query: &Query) -> (Result<(u16, Vec<u8>), String>, Instant) {
         let fetched = async {
-            let answer = self.http.get(format!("{}{}", self.base, query.path)).send().await?;
+            let url = format!("{}{}", self.base, query.path);
+            let request = match query.route {
+                Route::Api | Route::Web => self.http.get(url),
+                Route::Mcp => {
+                    let arguments = json!({"query": query.text, "mode": "query", "branch": "HEAD"});
+                    let params = json!({"name": "search_code", "arguments": arguments});
+                    let call = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
+                    self.http
+                        .post(url)
+                        .header(ACCEPT, "application/json, text/event-stream")
+                        .json(&call)
+                }
+            };
+            let answer = request.send().await?;
             let status = answer.status().as_u16();
             Ok((status, answer.bytes().await?.to_vec()))
         };
@@ -162,6 +196,7 @@ impl QueryClient {
         let (body, done) = self.body(query).await;
         let outcome = match body {
             Err(broken) => Outcome::Failed(broken),
+            Ok((200, body)) if query.route != Route::Api => text_outcome(query.route, &body),
             Ok((200, body)) => match serde_json::from_slice::<SummaryOnly>(&body) {
                 Ok(answer) => Outcome::Answered(server_report(answer.summary)),
                 Err(_) => Outcome::Failed("unreadable".to_owned()),
@@ -199,6 +234,18 @@ fn failure_kind(error: &reqwest::Error) -> &'static str {
         "no connection"
     } else {
         "connection broke"
+    }
+}
+
+/// Judges a page or a tool's result as a drill does. Neither has the counters of the API.
+fn text_outcome(route: Route, body: &[u8]) -> Outcome {
+    let content = match route {
+        Route::Mcp => tool_content(&serde_json::from_slice(body).unwrap_or_default()),
+        _ => page_content(String::from_utf8_lossy(body).into_owned()),
+    };
+    match content {
+        Ok(_) => Outcome::Answered(ServerReport::default()),
+        Err(_) => Outcome::Failed("incomplete or failed".to_owned()),
     }
 }
 

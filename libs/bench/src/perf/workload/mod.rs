@@ -139,6 +139,10 @@ pub enum RequestMode {
     Definitions,
     /// References to the symbol that the pattern names.
     References,
+    /// The results page of the web UI.
+    Web,
+    /// The MCP tool `search_code`, as an agent calls it.
+    Mcp,
 }
 
 impl RequestMode {

@@ -98,15 +98,18 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, CodedEr
         ("page", limit @ (None | Some(1..=10_000))) => RequestMode::Page(limit.unwrap_or(50)),
         ("page", Some(_)) => return Err(bad(&key("limit"), "1 to 10000")),
         ("all", None) => RequestMode::All,
+        ("web", None) => RequestMode::Web,
+        ("mcp", None) => RequestMode::Mcp,
         ("count", None) => RequestMode::Count,
         ("symbols", None) => RequestMode::Symbols,
         ("definitions", None) => RequestMode::Definitions,
         ("references", None) => RequestMode::References,
-        ("all" | "count" | "symbols" | "definitions" | "references", Some(_)) => {
+        ("all" | "count" | "symbols" | "definitions" | "references" | "web" | "mcp", Some(_)) => {
             return Err(bad(&key("limit"), "no value unless `ask = \"page\"`"));
         }
         _ => {
-            let what = "`page`, `all`, `count`, `symbols`, `definitions` or `references`";
+            let what =
+                "`page`, `all`, `count`, `symbols`, `definitions`, `references`, `web` or `mcp`";
             return Err(bad(&key("ask"), what));
         }
     };
@@ -117,7 +120,7 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, CodedEr
     }
     let max_lines = raw.max_lines.unwrap_or(0);
     if raw.max_lines.is_some()
-        && (max_lines == 0 || (ask == RequestMode::Count || ask.is_of_names()))
+        && (max_lines == 0 || !matches!(ask, RequestMode::Page(_) | RequestMode::All))
     {
         return Err(bad(
             &key("max_lines"),
